@@ -21,7 +21,7 @@ const programs = {
     // what is in use before it looks, and keep the pages: 1.2 GB after 200,000 writes, of which 0.2 GB were in use.
     // While it marks everything V8 would not collect what is new: that grew to 53 MB, which the end of the marking then had
     // to sort out in one pause.
-    // For --expose-gc, see src/base/collect-chunks.ts.
+    // For --expose-gc, see src/base/trigger-gc-for-chunk.ts.
     nodeFlags: [
       '--max-semi-space-size=8',
       '--no-separate-gc-phases',

@@ -9,7 +9,7 @@ import { urlToHttpOptions } from 'node:url';
 import { WebSocket } from 'ws';
 
 import type { LabMember } from '../../scripts/lab/spec.ts';
-import { PromptAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
+import { LowLatencyHttpsAgent, type ApiEndpoint } from '../../src/runtime/api-connection.ts';
 import type { OldKind } from '../../test/support/old-hosts/old-programs.ts';
 import { sendRequest } from './send-request.ts';
 import { poll, pools, type Disks, type DiskSystem, type Launch } from './system.ts';
@@ -58,10 +58,10 @@ function operationOf({ operation }: Answer): string {
 export async function createLxdAgent(
   { dataDirectory }: LabMember,
   { certPem: cert, keyPem: key }: ApiEndpoint,
-): Promise<PromptAgent> {
+): Promise<LowLatencyHttpsAgent> {
   const ca = await readFile(path.join(dataDirectory, 'cluster.crt'), 'utf8');
   // LXD's certificate names the machine, and not the test host.
-  return new PromptAgent({ keepAlive: true, ca, cert, key, checkServerIdentity: () => undefined });
+  return new LowLatencyHttpsAgent({ keepAlive: true, ca, cert, key, checkServerIdentity: () => undefined });
 }
 
 /** Gives a cluster of LXD or Incus pools like Muster's, and has it trust the same client certificate. */

@@ -1,9 +1,9 @@
 import { load } from 'js-yaml';
 import { format } from 'prettier';
-import type { MarkRules } from '../../src/api/marks/mark-rules.ts';
+import type { MetadataKeyRules } from '../../src/api/marks/metadata-key-rules.ts';
 import { formatRows } from './format-markdown.ts';
 
-interface Mark extends MarkRules {
+interface Mark extends MetadataKeyRules {
   readonly part: 'annotation' | 'label';
   readonly setBy: keyof typeof introductions;
   readonly on: string;
@@ -27,8 +27,8 @@ export function parseMarks(text: string): Marks {
 export function buildMarksModule(marks: Marks): string {
   return [
     '// generated from src/api/marks/marks.yaml; do not edit',
-    "import type { MarkRules } from '../marks/mark-rules.ts';\n",
-    'export const markRules: ReadonlyMap<string, MarkRules> = new Map<string, MarkRules>([',
+    "import type { MetadataKeyRules } from '../marks/metadata-key-rules.ts';\n",
+    'export const markRules: ReadonlyMap<string, MetadataKeyRules> = new Map<string, MetadataKeyRules>([',
     ...marks.map(
       ([key, { guard, copy, restore }]) => `  ${JSON.stringify([key, { guard, copy, restore }])},`,
     ),

@@ -10,7 +10,7 @@ import { endProcess, findProcessesIn, findProcessesOf } from './processes.ts';
 import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
 import { noteShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
-import { describePlaces } from '../../src/hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../src/hostagent/host-agent-paths.ts';
 import { isAccessible } from '../../src/base/is-accessible.ts';
 
 // Where the host agent keeps its containers, inside the data directory.
@@ -25,7 +25,7 @@ export async function stopInstances(member: LabMember): Promise<void> {
       .filter((entry) => entry.isDirectory())
       .map((entry) => stopContainer(member, lxcPath, entry.name)),
   );
-  const { records } = describePlaces(member.dataDirectory);
+  const { records } = buildHostAgentPaths(member.dataDirectory);
   if (await isAccessible(records)) await noteShutdown(records);
 }
 

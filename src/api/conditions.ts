@@ -24,7 +24,7 @@ export interface ConditionText extends Pick<Condition, 'message' | 'reason' | 's
 }
 
 /** An object of any kind that reports conditions. */
-export interface Conditioned extends KubernetesObject {
+export interface ObjectWithConditions extends KubernetesObject {
   readonly status?: HasConditions | undefined;
 }
 

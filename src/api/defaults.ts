@@ -89,7 +89,7 @@ export function healingSettings(cluster: Cluster | undefined) {
 }
 
 /** How long the cluster waits for late members after all hosts were off. */
-export function coldStartMs(cluster: Cluster | undefined): number {
+export function coldStartGraceMs(cluster: Cluster | undefined): number {
   return (cluster?.spec?.healing?.coldStartSeconds ?? 600) * 1_000;
 }
 
@@ -144,8 +144,8 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
   return {
     ipv4: ipv4Settings(isParentType(spec.type) ? { address: 'none' } : spec.ipv4),
     bridge: bridgeSettings(
-      (isOverIpv6 ? 40 : 20) + (status?.wireGuardPort === undefined ? 0 : wireGuardBytes),
-      spec.type === 'ovn' ? { mtu: 1_500 - geneveBytes, ...spec.bridge } : spec.bridge,
+      (isOverIpv6 ? 40 : 20) + (status?.wireGuardPort === undefined ? 0 : wireGuardOverheadBytes),
+      spec.type === 'ovn' ? { mtu: 1_500 - geneveOverheadBytes, ...spec.bridge } : spec.bridge,
     ),
     ipv6: ipv6Settings(spec.ipv6),
     dns: dnsSettings(spec.dns),
@@ -153,16 +153,16 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
 }
 
 /** The overhead of Geneve with OVN's options over IPv4. Over IPv6 it is 20 bytes more. */
-export const geneveBytes = 58;
+export const geneveOverheadBytes = 58;
 /** A tunnel's overhead besides the outer IP header: the inner Ethernet header, plus UDP and VXLAN, or GRE with a key. */
-export const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
+export const tunnelOverheadBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
 /** The additional overhead of encryption: UDP, WireGuard's header and tag, and the IPv4 header inside. */
-export const wireGuardBytes = 60;
+export const wireGuardOverheadBytes = 60;
 
 /** `hwaddr` has no default here, because it is derived from the cluster's id and the network's name. */
 function bridgeSettings(outerBytes: number, bridge: NonNullable<NetworkSpec['bridge']> = {}) {
   const { driver = 'native', mode = 'standard', tunnelPort = 4_789, hwaddr, tunnelId } = bridge;
-  const ownBytes = tunnelBytes[mode];
+  const ownBytes = tunnelOverheadBytes[mode];
   const mtu = bridge.mtu ?? (ownBytes === undefined ? 1_500 : 1_500 - ownBytes - outerBytes);
   return { driver, mode, mtu, hwaddr, tunnelId, tunnelPort } as const;
 }

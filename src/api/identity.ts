@@ -11,7 +11,7 @@ export function identityOf({ annotations, name, uid = '' }: ObjectMeta): string 
 }
 
 /** Returns the annotation with which the object of this name continues the former one. */
-export function markIdentity(name: string, former: ObjectMeta): Record<string, string> {
+export function buildIdentityAnnotation(name: string, former: ObjectMeta): Record<string, string> {
   return { [identityAnnotation]: `${name}/${identityOf(former)}` };
 }
 
@@ -23,7 +23,7 @@ export function findByIdentity<T extends KubernetesObject>(
 }
 
 /** What a backup or a trash item has recorded of an object. One of an earlier release has no identity. */
-export interface PastRecord {
+export interface RecordedIdentity {
   readonly name: string;
   readonly identity?: string | undefined;
 }
@@ -32,8 +32,8 @@ export interface PastRecord {
  * How a record relates to the object that has this name now, among the present ones of its kind and namespace.
  * `namesake`: it is of a deleted object of that name, which a user may mean after Git or a set has recreated it.
  */
-export function relateRecord(
-  record: PastRecord,
+export function matchRecordedIdentity(
+  record: RecordedIdentity,
   name: string,
   present: readonly KubernetesObject[],
 ): 'namesake' | 'own' | undefined {

@@ -7,16 +7,16 @@ interface Said {
 }
 
 /** Now `status.awaitsDefinition` of an Instance. */
-export function saysNoWork({ message }: Said): boolean {
+export function isAwaitsDefinitionMessage({ message }: Said): boolean {
   return message === '';
 }
 
 /** Now `status.updateRejected` of an Image. */
-export function saysRejected({ message }: Said): boolean {
+export function isUpdateRejectedMessage({ message }: Said): boolean {
   return message.endsWith(permanentFailureNote);
 }
 
 /** Now `status.rotationID` and `status.customCertificateSha256` of a Member. */
-export function saysFingerprint(said: Said | undefined, fingerprint: string): boolean {
+export function messageHasFingerprint(said: Said | undefined, fingerprint: string): boolean {
   return said?.message.includes(fingerprint) === true;
 }

@@ -7,13 +7,13 @@ export interface MemberReport {
   readonly plural: string;
   readonly name: string;
   readonly namespace?: string | undefined;
-  /** The result of `basisOf` when the member made the report. It takes the place of a resourceVersion. */
+  /** The result of `hashReportInputs` when the member made the report. It takes the place of a resourceVersion. */
   readonly basis: string;
   /** The member's item of `status.members`, or its value in a NetworkForward's `status.acknowledged`. Absent to remove it. */
   readonly entry?: unknown;
 }
 
-export interface Reported extends KubernetesObject {
+export interface ObjectWithMemberReports extends KubernetesObject {
   status?: object | undefined;
 }
 
@@ -22,7 +22,7 @@ interface Named {
 }
 
 /** Returns a digest of all that a member's report may depend on. The other members' entries and the conditions are not part of it. */
-export function basisOf({ kind, metadata, status }: Reported, member: string): string {
+export function hashReportInputs({ kind, metadata, status }: ObjectWithMemberReports, member: string): string {
   const { uid, generation, deletionTimestamp } = metadata;
   // An acknowledgement names its revision, so it holds for any version of the same forward.
   if (kind === 'NetworkForward') return uid ?? '';
@@ -32,7 +32,7 @@ export function basisOf({ kind, metadata, status }: Reported, member: string): s
 }
 
 /** Returns the object with these members' entries replaced. A report cannot name another member than its sender. */
-export function withEntries<T extends Reported>(object: T, entries: ReadonlyMap<string, unknown>): T {
+export function withMemberStatusEntries<T extends ObjectWithMemberReports>(object: T, entries: ReadonlyMap<string, unknown>): T {
   const status = asObject(object.status);
   if (object.kind === 'NetworkForward') {
     const acknowledged = { ...asObject(status['acknowledged']), ...Object.fromEntries(entries) };

@@ -40,7 +40,7 @@ export const imageBytesResource = 'muster.dev/image-bytes';
 export const assumeNoStraysAnnotation = 'muster.dev/assume-no-strays';
 
 /** An annotation on a Member: comma-separated ids of strays on its host that are to be removed with their disks. */
-export const discardAnnotation = 'muster.dev/discard-strays';
+export const discardStraysAnnotation = 'muster.dev/discard-strays';
 /** An annotation set to `true` on an object being created: it was lost, and is restored with its previous uid and status. */
 export const restoreAnnotation = 'muster.dev/restore';
 /** An annotation on a limit, a Namespace or the Cluster: the contact for users who hit a limit. */
@@ -49,9 +49,9 @@ export const contactAnnotation = 'muster.dev/contact';
 /** An annotation on an object that Muster applied: the manifest file that it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
 /** The annotation with the digest of the manifest that was last applied to an initial (`seed`) object. */
-export const seedAnnotation = 'muster.dev/manifest-sha256';
+export const seedManifestDigestAnnotation = 'muster.dev/manifest-sha256';
 /** An annotation with the values as a client of LXD's API wrote them, where the spec spells them differently. */
-export const spellingsAnnotation = 'muster.dev/lxd-spellings';
+export const lxdSpellingsAnnotation = 'muster.dev/lxd-spellings';
 /** Names the tool that manages an object. Muster's value is `managedByMuster`. */
 export const managedByLabel = 'app.kubernetes.io/managed-by';
 export const managedByMuster = 'muster';
@@ -101,7 +101,7 @@ export function nameHostRecord(host: string): { readonly namespace: string; read
 }
 
 /** The objects that `muster cloud` creates. */
-export const cloudNames = {
+export const cloudObjectNames = {
   localPool: 'local-disk',
   remotePool: 'remote',
   filePool: 'remote-fs',
@@ -113,4 +113,4 @@ export const cloudNames = {
 export const lxdServerName = 'lxd.muster.internal';
 
 /** An annotation on an Image, with the data that LXD stores about an image or an alias and for which an Image has no field. */
-export const imageNotesAnnotation = 'muster.dev/lxd-image';
+export const lxdImageMetadataAnnotation = 'muster.dev/lxd-image';

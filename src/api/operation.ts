@@ -6,7 +6,7 @@ import { readDiskID } from './storage/disk-requests.ts';
 
 export type OperationRequest = Omit<OperationSpec, 'diskID' | 'of'>;
 
-export function referToTarget({ spec, metadata: { name } }: Instance | StorageVolume): OperationSpec['of'] {
+export function buildTargetReference({ spec, metadata: { name } }: Instance | StorageVolume): OperationSpec['of'] {
   return { kind: 'pool' in spec ? 'StorageVolume' : 'Instance', name };
 }
 
@@ -22,12 +22,12 @@ export function buildOperation(
     apiVersion: operations.apiVersion,
     kind: operations.kind,
     metadata: { namespace, generateName: `${name.slice(0, 40)}-${action.toLowerCase()}-` },
-    spec: { ...request, of: referToTarget(target), diskID },
+    spec: { ...request, of: buildTargetReference(target), diskID },
   };
 }
 
 /** The name of the instance or volume that the operation reads or changes. A restore from a backup may write to another name. */
-export function nameTarget(spec: OperationSpec): string {
+export function targetNameOf(spec: OperationSpec): string {
   return usesBackupRestore(spec) ? (spec.to?.name ?? spec.of.name) : spec.of.name;
 }
 

@@ -1,4 +1,4 @@
-import { findCondition, type Conditioned } from './conditions.ts';
+import { findCondition, type ObjectWithConditions } from './conditions.ts';
 import type { Instance } from './generated/instance.ts';
 import type { KubernetesObject } from './meta.ts';
 
@@ -11,7 +11,7 @@ import type { KubernetesObject } from './meta.ts';
  * Whether the instance may not start to use an object because that object is being deleted. An instance that already has its
  * root disk may still use it.
  */
-export function isClosedTo(
+export function isUseBlockedByDeletion(
   { status }: Pick<Instance, 'status'>,
   { metadata }: Pick<KubernetesObject, 'metadata'>,
 ): boolean {
@@ -19,7 +19,7 @@ export function isClosedTo(
 }
 
 /** Whether a deleted object may be torn down: its controller has checked since the deletion that nothing refers to it. */
-export function mayTearDown({ metadata, status }: Conditioned): boolean {
+export function mayTearDown({ metadata, status }: ObjectWithConditions): boolean {
   const inUse = findCondition(status, 'InUse');
   if (metadata.deletionTimestamp === undefined || inUse === undefined) return false;
   // Ignore a result from before the deletion, because an instance may have started using the object since.

@@ -1,7 +1,7 @@
 import { setCondition, type ConditionChange, type ConditionText, findCondition } from './conditions.ts';
 import type { Condition, ObjectMeta } from './meta.ts';
 
-export interface Reporting {
+export interface StatusWithConditions {
   conditions?: Condition[] | undefined;
   observedGeneration?: number | undefined;
 }
@@ -22,7 +22,7 @@ export const stalledAfterMs = 10_000;
  */
 export function reportCondition(
   { generation }: Pick<ObjectMeta, 'generation'>,
-  status: Reporting,
+  status: StatusWithConditions,
   type: string,
   { isStalled = false, ...conditionText }: ConditionText,
   nowMs: number,
@@ -50,7 +50,7 @@ export function reportCondition(
 /** Returns the delay after which to recheck a stalled object that is not marked `Stalled` yet. */
 export function recheckStalledMs(
   { isStalled }: ConditionText,
-  { conditions = [] }: Reporting,
+  { conditions = [] }: StatusWithConditions,
 ): number | undefined {
   return isStalled === true && !conditions.some(({ type }) => type === 'Stalled')
     ? stalledAfterMs
@@ -58,7 +58,7 @@ export function recheckStalledMs(
 }
 
 /** Whether this generation is already `Stalled`, or has been `Reconciling` for long enough. */
-function hasLasted({ conditions }: Reporting, generation: number | undefined, nowMs: number): boolean {
+function hasLasted({ conditions }: StatusWithConditions, generation: number | undefined, nowMs: number): boolean {
   const known = conditions?.find((one) => isOutlook(one) && one.observedGeneration === generation);
   if (known === undefined) return false;
   return known.type === 'Stalled' || nowMs - Date.parse(known.lastTransitionTime) >= stalledAfterMs;

@@ -22,7 +22,7 @@ export function isSharing(namespace: Marked | undefined, kind: SharedKind): bool
   return name !== defaultNamespace && annotations?.[sharingAnnotation(kind)] === 'true';
 }
 
-export function originalOf({ metadata }: Marked): string | undefined {
+export function originalOfSharedCopy({ metadata }: Marked): string | undefined {
   return metadata.annotations?.[copyOfAnnotation];
 }
 

@@ -1,7 +1,7 @@
-import { blankControls } from '../base/plain-line.ts';
+import { replaceControlChars } from '../base/sanitize-line.ts';
 
 /** A directory or backup destination that only administrators may know, and the text that replaces it in messages. */
-export interface HiddenPlace {
+export interface RedactedLocation {
   readonly path: string;
   readonly name: string;
   /** Takes the path below the hidden directory, and returns the part that may still be shown. By default, nothing is. */
@@ -19,7 +19,7 @@ export function hasPath(text: string): boolean {
 }
 
 /** Masks each path below a hidden directory or destination. A path that occurs in `own`, the reader's own input, stays. */
-export function hidePaths(text: string, places: readonly HiddenPlace[], own = ''): string {
+export function redactPaths(text: string, places: readonly RedactedLocation[], own = ''): string {
   const innermostFirst = places
     .filter(({ path }) => path.length > 1)
     .toSorted((a, b) => b.path.length - a.path.length);
@@ -45,7 +45,7 @@ export function hidePaths(text: string, places: readonly HiddenPlace[], own = ''
 export function isSameMessage(stored: string | undefined, message: string | undefined): boolean {
   if (stored === message) return true;
   if (stored === undefined || message === undefined) return false;
-  const line = blankControls(message);
+  const line = replaceControlChars(message);
   const [first = '', ...others] = stored.split(placeholder);
   if (others.length === 0) return stored === line;
   let end = line.startsWith(first) ? first.length : -1;

@@ -9,15 +9,15 @@ import { listNetworkProblems } from './network/network-problems.ts';
 import { cannotMoveReason, describeMove } from './placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
-import { isOverdue, explainUnscheduled, findLockGap } from './cluster/backup.ts';
+import { isOverdue, explainInactiveSchedule, findObjectLockProblem } from './cluster/backup.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
-export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
+export type StatusTone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
 
 /** An object's status, as one word and a reason. */
 export interface StatusSummary {
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   /** Empty where the kind reports nothing. */
   readonly word: string;
   readonly reason?: string | undefined;
@@ -162,10 +162,10 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): StatusSummar
       word: 'Overdue',
       reason: 'two scheduled runs have passed without a complete backup',
     };
-  const gap = findLockGap(schedule, nowMs);
+  const gap = findObjectLockProblem(schedule, nowMs);
   if (gap !== undefined) return { tone: 'bad', word: 'Unlocked', reason: gap };
   const standing = evaluateConditions(listConditions(schedule));
-  const reason = explainUnscheduled(schedule);
+  const reason = explainInactiveSchedule(schedule);
   return standing.tone === 'good' && reason !== undefined
     ? { tone: 'idle', word: 'Unscheduled', reason }
     : standing;

@@ -1,4 +1,4 @@
-import { quoteText } from '../base/plain-line.ts';
+import { quoteText } from '../base/sanitize-line.ts';
 import type { KubernetesObject } from './meta.ts';
 
 const maxChars = 300;

@@ -14,7 +14,7 @@ export function parseWarnings(header: string | readonly string[] = ''): readonly
 }
 
 /** Whether the Warning says only that a deletion erases the deleted object, or that a restart restarts the instance. */
-export function restatesRequest(text: string, { method, path }: WarnedRequest): boolean {
+export function isRedundantWarning(text: string, { method, path }: WarnedRequest): boolean {
   if (text.endsWith(': restarted for the Operation')) return true;
   const [, kind, name] = /^(\w+) (\S+): the [a-z ]+ erased/.exec(text) ?? [];
   return method === 'DELETE' && kind !== undefined && path.endsWith(`/${kind.toLowerCase()}s/${name}`);

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { auditEvents } from '../api/access/audit.ts';
 import { permissions } from '../api/access/permissions.ts';
 import { usages } from '../api/cluster/usage-sample.ts';
-import { readPeerCertificate, type Certified } from '../base/net/read-peer-certificate.ts';
+import { readPeerCertificate, type PeerCertificateSource } from '../base/net/read-peer-certificate.ts';
 import type { Clock } from '../base/clock.ts';
 import { parseLinkServerName } from '../api/link/link.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -16,19 +16,19 @@ import { type AuditOptions, createAuditLog, noAuditLog } from './audit/audit-log
 import { createTokenAuthenticator } from './authn/bearer-token.ts';
 import { createCertificateAuthenticator, keyFingerprint } from './authn/client-certificate.ts';
 import { createIdentities } from './authn/identities.ts';
-import { admitLinks, createLinks, type Links, serverNameOf } from './authn/links.ts';
+import { withLinkAuthentication, createLinks, type Links, serverNameOf } from './authn/links.ts';
 import { createOidcIssuer } from './authn/oidc.ts';
 import { createOidcSettings } from './authn/oidc-settings.ts';
 import { createServiceAccountTokens, type TokenKeys } from './authn/service-account-tokens.ts';
-import { admitTrusted } from './authn/trusted-certificates.ts';
+import { withTrustedCertificates } from './authn/trusted-certificates.ts';
 import type { LxdHandler } from './paths/lxd-api.ts';
 import { anonymousUser, type User } from './authn/user.ts';
 import { createAuthorizer } from './authz/authorizer.ts';
-import { withMemberReads } from './authz/member-reads.ts';
+import { withMemberSecretAccess } from './authz/member-reads.ts';
 import { createPolicyCache } from './authz/policy-cache.ts';
 import { createDiscovery } from './discovery/answer-discovery.ts';
 import { createFlowControl } from './flow/flow-control.ts';
-import { OwnerLimits } from './flow/owner-limits.ts';
+import { TenantWriteLimits } from './flow/tenant-write-limits.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
 import { type HealthCheck, createHealthHandler } from './paths/health.ts';
 import { createOpenApiHandler } from './paths/open-api.ts';
@@ -43,28 +43,28 @@ import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createInitialSync } from './registry/fresh-state.ts';
 import type { KindRegistry } from './registry/kind-registry.ts';
 import { createPathHider, type OwnDirectories } from './hide-host-paths.ts';
-import { containFaults } from './http/contain-faults.ts';
+import { catchListenerErrors } from './http/catch-listener-errors.ts';
 import type { AnyRequest, AnyResponse } from './http/exchange.ts';
-import { createInternalListener, findInnerAddress } from './http/internal-listener.ts';
+import { createInternalListener, findOriginalClientAddress } from './http/internal-listener.ts';
 import { limitIdleConnections } from './http/limit-idle-connections.ts';
 import {
   type CertificateAndKey,
-  createShownCertificates,
+  createServingCertificates,
   type IssuedCertificate,
   type PinnedCertificates,
-  type ShownCertificates,
-} from './http/shown-certificates.ts';
+  type ServingCertificates,
+} from './http/serving-certificates.ts';
 import { createRemoteAddresses } from './http/remote-addresses.ts';
 import { trackConnections } from './http/track-connections.ts';
 import { acceptUpgrades, upgradeOptions } from './http/upgrade.ts';
 import { type ListenerDeps, createRequestListener } from './request-listener.ts';
 import type { CertificateSigner } from './subresources/certificate.ts';
 import type { ControllerDeps } from './builtin-controllers/controller-context.ts';
-import type { ReadUsage } from './verbs/read/measure-objects.ts';
+import type { ReadUsage } from './verbs/read/serve-resource-metrics.ts';
 import { createOwnershipIndex } from './builtin-controllers/ownership-index.ts';
 import { startControllers } from './builtin-controllers/start-controllers.ts';
 import type { StreamedSubresource } from './subresources/streamed-subresource.ts';
-import { createSeals } from './web/seals.ts';
+import { createStringCipher } from './web/seals.ts';
 import { Sessions } from './web/sessions.ts';
 import { createWebRoute } from './web/web-route.ts';
 
@@ -175,7 +175,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   limitIdleConnections(server, clock);
   const requests = createRequestListener(
     shared,
-    (request) => addresses.of(request) ?? findInnerAddress(request.socket),
+    (request) => addresses.of(request) ?? findOriginalClientAddress(request.socket),
   );
   const inside = createInternalListener((request, response) => requests.listen(request, response), logger);
   inviteBodies(server);
@@ -230,7 +230,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
 }
 
 function exposeCertificates(
-  shown: ShownCertificates,
+  shown: ServingCertificates,
   replaced: () => void,
 ): Pick<
   ApiServer,
@@ -253,7 +253,7 @@ function createServer(
   { authorities, tls, outward }: ApiServerDeps,
   links: Links,
   logger: Logger,
-): { server: Http2SecureServer; shown: ShownCertificates } {
+): { server: Http2SecureServer; shown: ServingCertificates } {
   // Provides the acceptable issuer names for client certificates. The names do not change when the CA is rotated.
   const ca = authorities().join('');
   const server = createSecureServer({
@@ -272,13 +272,13 @@ function createServer(
     settings: { maxConcurrentStreams: http2.maxConcurrentStreams },
     maxSessionMemory: http2.maxSessionMemoryMB,
   });
-  const shown = createShownCertificates({
+  const shown = createServingCertificates({
     member: tls,
     common: { ca, minVersion },
     setDefault: (options) => server.setSecureContext(options),
   });
   if (outward !== undefined) shown.replaceMember(tls, outward);
-  containFaults(server, logger);
+  catchListenerErrors(server, logger);
   server.on('tlsClientError', (error) => {
     logger.debug({ error: describeError(error) }, 'a TLS handshake failed');
   });
@@ -288,12 +288,12 @@ function createServer(
   return { server, shown };
 }
 
-function isOfRevokedLink(socket: Certified, links: Links): boolean {
+function isOfRevokedLink(socket: PeerCertificateSource, links: Links): boolean {
   const serverName = serverNameOf(socket);
   return parseLinkServerName(serverName) !== undefined && links.answering(serverName) === undefined;
 }
 
-function hasGoodLogin(socket: Certified, { authenticate }: ListenerDeps): boolean {
+function hasGoodLogin(socket: PeerCertificateSource, { authenticate }: ListenerDeps): boolean {
   try {
     return authenticate(socket) !== anonymousUser;
   } catch {
@@ -310,7 +310,7 @@ function buildShared(
   const { store, clock, logger, authorities, subresources = [] } = deps;
   const registry = createKindRegistry(store, logger);
   const policies = createPolicyCache(store);
-  const authorizer = withMemberReads(createAuthorizer(policies), store);
+  const authorizer = withMemberSecretAccess(createAuthorizer(policies), store);
   const asking = { ...deps, authorizer, registry, log: deps.audit, others: deps.otherMembers };
   const logins = buildLogins(deps, links, registry);
   const flow = createFlowControl();
@@ -330,7 +330,7 @@ function buildShared(
     subresources,
     stopping,
     quotas: createQuotas(store),
-    ownerLimits: new OwnerLimits(clock),
+    ownerLimits: new TenantWriteLimits(clock),
     ownership: deps.audit && createOwnershipIndex(store),
     hideHostPaths: createPathHider(store, deps.ownDirectories, logger),
     ...deps.planner,
@@ -370,10 +370,10 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
     tokens,
     oidcSettings,
     oidc,
-    seals: createSeals(tokenKeys, clock),
-    authenticate: admitLinks(
+    seals: createStringCipher(tokenKeys, clock),
+    authenticate: withLinkAuthentication(
       links,
-      admitTrusted({ store, clock, identities }, createCertificateAuthenticator({ ...deps, identities })),
+      withTrustedCertificates({ store, clock, identities }, createCertificateAuthenticator({ ...deps, identities })),
     ),
     authenticateToken: createTokenAuthenticator(tokens, [oidc]),
   };

@@ -7,13 +7,13 @@ import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';
 import { findRequester, impersonate } from './authn/impersonation.ts';
 import { type User, anonymousUser } from './authn/user.ts';
-import { checkRight, forbidden } from './authz/authorizer.ts';
-import { asContentAccess } from './authz/disk-rights.ts';
+import { requirePermission, forbidden } from './authz/authorizer.ts';
+import { toDiskContentPermission } from './authz/disk-rights.ts';
 import { rbacGroup } from './authz/policy-rule.ts';
 import { attributesOf } from './authz/request-attributes.ts';
 import { type FlowControl, levelOf } from './flow/flow-control.ts';
-import { chooseShape } from './http/accept.ts';
-import { type Answer, jsonAnswer, unknownPath } from './http/answer.ts';
+import { negotiateResponseFormat } from './http/accept.ts';
+import { type HttpResponse, jsonResponse, unknownPathResponse } from './http/answer.ts';
 import { type Exchange, headerOf } from './http/exchange.ts';
 import type { RequestInfo, ResourceRequest } from './http/request-info.ts';
 import { checkTimeout } from './http/request-timeout.ts';
@@ -26,7 +26,7 @@ import type { ResourceKind } from './registry/resource-kind.ts';
 import { isReview } from './reviews/answer-review.ts';
 import { type DispatchDeps, dispatch } from './verbs/dispatch.ts';
 import type { ResourceContext } from './verbs/resource-context.ts';
-import { showAnswer } from './verbs/show-answer.ts';
+import { renderVerbResult } from './verbs/render-verb-result.ts';
 import { isEntryPage, refuseCrossSite } from './web/cross-site.ts';
 import { identify, type IdentifyDeps } from './web/identify.ts';
 
@@ -41,15 +41,15 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
   readonly findLxd: () => LxdHandler | undefined;
   /** Keyed by their plural in Muster's API group. */
   readonly queries: ReadonlyMap<string, Query>;
-  readonly answerPlan?: AnswerPlan | undefined;
+  readonly answerPlan?: PlanRequestHandler | undefined;
 }
 
-export type AnswerPlan = (deps: DispatchDeps, exchange: Exchange, user: User) => Promise<object>;
+export type PlanRequestHandler = (deps: DispatchDeps, exchange: Exchange, user: User) => Promise<object>;
 
 /** Undefined means that the handler has written the response itself. */
-export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<Answer | undefined> {
+export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<HttpResponse | undefined> {
   const { info } = exchange;
-  if (info === undefined) return unknownPath;
+  if (info === undefined) return unknownPathResponse;
   const lxd = isLxdPath(info.path) ? deps.findLxd() : undefined;
   return lxd === undefined ? runStages(exchange, info, deps) : serveLxdRequest(exchange, info, lxd, deps);
 }
@@ -59,7 +59,7 @@ async function runStages(
   exchange: Exchange,
   info: RequestInfo,
   deps: RequestDeps,
-): Promise<Answer | undefined> {
+): Promise<HttpResponse | undefined> {
   const { log, body } = exchange;
   refuseCrossSite(exchange);
   const route = findRoute(exchange, info, deps);
@@ -139,7 +139,7 @@ function authorizeRequest({ url, log }: Exchange, { info, user, deps }: Checked<
   log.decision = deps.authorizer.decide(user, attributes);
   const lesser = log.decision.isAllowed
     ? undefined
-    : (asStateChange(attributes) ?? asContentAccess(attributes));
+    : (asStateChange(attributes) ?? toDiskContentPermission(attributes));
   if (lesser !== undefined) log.decision = deps.authorizer.decide(user, lesser);
   if (!log.decision.isAllowed) throw forbidden(user, attributes);
 }
@@ -155,24 +155,24 @@ function givesRights(info: RequestInfo): boolean {
   );
 }
 
-async function answerPath(exchange: Exchange, deps: RequestDeps): Promise<Answer> {
-  if (exchange.method !== 'GET' && exchange.method !== 'HEAD') return unknownPath;
+async function answerPath(exchange: Exchange, deps: RequestDeps): Promise<HttpResponse> {
+  if (exchange.method !== 'GET' && exchange.method !== 'HEAD') return unknownPathResponse;
   for (const handler of deps.pathHandlers) {
     const answer = await handler(exchange);
     if (answer !== undefined) return answer;
   }
-  return unknownPath;
+  return unknownPathResponse;
 }
 
 async function answerQuery(
   { url, signal }: Exchange,
   query: Query,
   { info, user, deps }: Checked<ResourceRequest>,
-): Promise<Answer> {
-  if (info.verb !== 'list' || info.version !== musterVersion) return unknownPath;
+): Promise<HttpResponse> {
+  if (info.verb !== 'list' || info.version !== musterVersion) return unknownPathResponse;
   // Authorize again without the field selector, because the first check may have passed with a permission on only one name.
-  checkRight(deps.authorizer, user, attributesOf(info, new URLSearchParams()));
-  return jsonAnswer(
+  requirePermission(deps.authorizer, user, attributesOf(info, new URLSearchParams()));
+  return jsonResponse(
     200,
     await query({ user, namespace: info.namespace, parameters: url.searchParams, signal }),
   );
@@ -181,25 +181,25 @@ async function answerQuery(
 async function answerResource(
   exchange: Exchange,
   { info, user, deps }: Checked<ResourceRequest>,
-): Promise<Answer | undefined> {
+): Promise<HttpResponse | undefined> {
   const query = info.group === musterGroup ? deps.queries.get(info.resource) : undefined;
   if (query !== undefined) return answerQuery(exchange, query, { info, user, deps });
   if (info.path === planPath && info.verb === 'create' && deps.answerPlan !== undefined)
-    return jsonAnswer(200, await deps.answerPlan(deps, exchange, user));
+    return jsonResponse(200, await deps.answerPlan(deps, exchange, user));
   const kind = deps.registry.find(info.group, info.version, info.resource);
-  if (kind === undefined || !isScopeRight(kind, info)) return unknownPath;
+  if (kind === undefined || !isScopeRight(kind, info)) return unknownPathResponse;
   if (showsInstanceStatus(info, user)) await deps.awaitInstanceStatus?.(exchange.signal);
   const context: ResourceContext = {
     exchange,
     info,
     kind,
     user,
-    representation: chooseShape(exchange, info, isReview(kind)),
+    representation: negotiateResponseFormat(exchange, info, isReview(kind)),
     term: readTerm(exchange),
     isStillAllowed: () => isStillAllowed(exchange, info, deps),
   };
   const answer = await dispatch(deps, context);
-  return answer.kind === 'written' ? undefined : showAnswer(answer, context, deps.clock);
+  return answer.kind === 'written' ? undefined : renderVerbResult(answer, context, deps.clock);
 }
 
 /** Whether a user's request reads instance status. Cluster components are exempt: they read a stale status to fix it. */

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { backupSchedules, storagePools } from '../api/generated/resources.ts';
-import { hasPath, hidePaths, type HiddenPlace } from '../api/shown-text.ts';
+import { hasPath, redactPaths, type RedactedLocation } from '../api/shown-text.ts';
 import type { Logger } from '../base/logger.ts';
 import type { StoreReader } from '../consensus/store/store.ts';
 import { viewStore } from './admission/store-view.ts';
@@ -28,7 +28,7 @@ export function createPathHider(
   const logged = new Set<string>();
   return (message, about, own) => {
     if (!hasPath(message)) return message;
-    const shown = hidePaths(message, [...listOwnPlaces(directories), ...listStoredPlaces(store)], own);
+    const shown = redactPaths(message, [...listOwnPlaces(directories), ...listStoredPlaces(store)], own);
     const key = `${about} ${message}`;
     if (shown === message || logged.has(key)) return shown;
     if (logged.size >= loggedMax) logged.clear();
@@ -38,7 +38,7 @@ export function createPathHider(
   };
 }
 
-function listOwnPlaces(directories: OwnDirectories | undefined): readonly HiddenPlace[] {
+function listOwnPlaces(directories: OwnDirectories | undefined): readonly RedactedLocation[] {
   if (directories === undefined) return [];
   return [
     ...directories.data.map(describeDataDirectory),
@@ -48,12 +48,12 @@ function listOwnPlaces(directories: OwnDirectories | undefined): readonly Hidden
 }
 
 /** Hides the data directory, but keeps paths below import/, because users need to know where to put a file. */
-function describeDataDirectory(path: string): HiddenPlace {
+function describeDataDirectory(path: string): RedactedLocation {
   return { path, name: 'data directory', keep: (below) => (below.startsWith('/import/') ? below : '') };
 }
 
 /** Lists the stored pool and backup paths of all members, because a move or a copy reports other members' errors too. */
-function listStoredPlaces(store: StoreReader): readonly HiddenPlace[] {
+function listStoredPlaces(store: StoreReader): readonly RedactedLocation[] {
   const view = viewStore(store);
   const pools = view.list(storagePools).flatMap(({ metadata, spec, status }) =>
     [...(spec.members ?? []), ...(status?.members ?? [])].flatMap(({ source = '' }) => {

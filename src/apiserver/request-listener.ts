@@ -4,13 +4,13 @@ import { type Deadline, createDeadline } from '../base/deadline.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError, describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { createPacer } from '../base/pacer.ts';
+import { createEventLoopYielder } from '../base/pacer.ts';
 import { createBodyBudget } from './flow/body-budget.ts';
 import { tooManyRequests } from './flow/flow-control.ts';
 import { type RequestDeps, handleRequest } from './handle-request.ts';
-import { type Answer, send, statusAnswer } from './http/answer.ts';
-import { hideInStatus, internalError, statusOfError } from './http/error-status.ts';
-import { type AnyRequest, type AnyResponse, type Exchange, breakOff } from './http/exchange.ts';
+import { type HttpResponse, send, statusResponse } from './http/answer.ts';
+import { redactHostPathsInStatus, internalError, statusOfError } from './http/error-status.ts';
+import { type AnyRequest, type AnyResponse, type Exchange, abortResponse } from './http/exchange.ts';
 import { readTimeoutMs } from './http/request-timeout.ts';
 import { type ResourceRequest, parseRequestInfo } from './http/request-info.ts';
 import { asUpgrade } from './http/upgrade.ts';
@@ -117,7 +117,7 @@ export function createRequestListener(
 interface Handled {
   readonly code: number;
   /** Absent where the handler has written the response itself. */
-  readonly answered?: Answer | undefined;
+  readonly answered?: HttpResponse | undefined;
 }
 
 type Refuser = (exchange: Exchange, error: unknown) => Promise<Handled>;
@@ -135,7 +135,7 @@ function createRefuser({ hideHostPaths, logger }: ListenerDeps): Refuser {
     }
     if (exchange.response.headersSent || exchange.response.destroyed) {
       // A partial response cannot be taken back, but aborting it signals the failure to the client.
-      breakOff(exchange.response);
+      abortResponse(exchange.response);
       return { code: exchange.response.statusCode };
     }
     const isCutShort = exchange.signal.aborted && !isApiError(error);
@@ -146,8 +146,8 @@ function createRefuser({ hideHostPaths, logger }: ListenerDeps): Refuser {
         'a request failed unexpectedly',
       );
     }
-    const refusal = statusAnswer(
-      hideInStatus(status ?? internalError(exchange.auditId), exchange, hideHostPaths),
+    const refusal = statusResponse(
+      redactHostPathsInStatus(status ?? internalError(exchange.auditId), exchange, hideHostPaths),
     );
     await send(exchange, refusal);
     return { code: refusal.code, answered: refusal };
@@ -193,7 +193,7 @@ function open(
       signal: deadline?.signal ?? gone.signal,
       isClientGone: () => gone.signal.aborted || isDestroyed(response),
       isStream,
-      pace: createPacer(clock),
+      pace: createEventLoopYielder(clock),
       warnings: new Set(),
       auditId: randomUUID(),
       log: { user: '' },

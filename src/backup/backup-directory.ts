@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
-import { labelFormats, type BackupIndex, type BackupLabel, type StoredFile } from './backup-index.ts';
+import { backupHeaderFormats, type BackupIndex, type BackupHeader, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
-import { measure } from './measure.ts';
-import { joinPieces } from './pieces/join-pieces.ts';
+import { measureDigestAndSize } from './measure.ts';
+import { reassembleDiskFromPieces } from './pieces/reassemble-disk-from-pieces.ts';
 import { Repository } from './restic/repository.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
 
@@ -13,7 +13,7 @@ export const storeFile = 'store.tar';
 /** Matches every file that Muster writes into a backup's directory, except its summary (`backup.json`, the label). */
 const ownFile =
   /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
-const formats: readonly unknown[] = Object.values(labelFormats);
+const formats: readonly unknown[] = Object.values(backupHeaderFormats);
 const maxLabelBytes = 64 * 1024;
 const maxIndexBytes = 256 * 1024 * 1024;
 
@@ -22,7 +22,7 @@ export function nameDiskFile(uid: string): string {
 }
 
 /** Checks the fields by which backups are named and ordered. The format implies the others. */
-export function isBackupLabel(value: unknown): value is BackupLabel {
+export function isBackupHeader(value: unknown): value is BackupHeader {
   return (
     isJsonObject(value) &&
     formats.includes(value['format']) &&
@@ -43,7 +43,7 @@ export class BackupDirectory {
   }
 
   async write(file: string, chunks: Chunks, signal: AbortSignal): Promise<StoredFile> {
-    const measured = measure(chunks);
+    const measured = measureDigestAndSize(chunks);
     const content = (await this.#key?.encrypt(measured.chunks)) ?? measured.chunks;
     await this.#backupStore.write(this.#id, this.#nameOf(file), content, signal);
     return { file, ...measured.finish() };
@@ -56,11 +56,11 @@ export class BackupDirectory {
     );
     if (restic?.pieces !== undefined) {
       const dump = this.openRepository(restic.repository).read(restic.snapshot, file, { signal });
-      const found = yield* joinPieces(Buffer.from(restic.head ?? '', 'base64'), dump);
+      const found = yield* reassembleDiskFromPieces(Buffer.from(restic.head ?? '', 'base64'), dump);
       if (found.crc32 !== restic.pieces.crc32 || found.sizeBytes !== sizeBytes) throw damaged;
       return;
     }
-    const measured = measure(
+    const measured = measureDigestAndSize(
       restic ? this.#readSnapshot(file, restic, signal) : await this.#open(file, signal),
     );
     yield* measured.chunks;
@@ -98,15 +98,15 @@ export class BackupDirectory {
     throw new Error(`${this.#id}/${this.#nameOf(indexFile)} is damaged`);
   }
 
-  writeLabel(label: BackupLabel, signal: AbortSignal): Promise<void> {
+  writeLabel(label: BackupHeader, signal: AbortSignal): Promise<void> {
     return this.#backupStore.write(this.#id, labelFile, Readable.from([formatJson(label)]), signal);
   }
 
   /** Returns undefined for a directory that is not a backup, or is a copy of one under another name. */
-  async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
+  async readLabel(signal: AbortSignal): Promise<BackupHeader | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
     const label = chunks && (await readJson(chunks, maxLabelBytes));
-    return isBackupLabel(label) && label.id === this.#id ? label : undefined;
+    return isBackupHeader(label) && label.id === this.#id ? label : undefined;
   }
 
   /** Throws if this host cannot write here. */
@@ -116,7 +116,7 @@ export class BackupDirectory {
   }
 
   /** Marks the backup as unfinished. Call it before `remove`, so that an interrupted removal does not look complete. */
-  async invalidate(label: BackupLabel, signal: AbortSignal): Promise<void> {
+  async invalidate(label: BackupHeader, signal: AbortSignal): Promise<void> {
     // A failure is ignored: a full disk rejects even this write, and that is when the removal is needed most.
     await this.writeLabel({ ...label, state: 'Unfinished' }, signal).catch(() => undefined);
   }

@@ -4,7 +4,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 
 /** A Full backup has a file for each disk. An Incremental one keeps them in a restic repository. */
-export const labelFormats = {
+export const backupHeaderFormats = {
   Full: 'muster-cluster-backup/1',
   Incremental: 'muster-cluster-backup/2',
   /** An Incremental backup that has a disk in pieces. */
@@ -12,8 +12,8 @@ export const labelFormats = {
 } as const;
 
 /** A backup's unencrypted summary. It is written first, and again after the backup is verified. */
-export interface BackupLabel {
-  readonly format: (typeof labelFormats)[keyof typeof labelFormats];
+export interface BackupHeader {
+  readonly format: (typeof backupHeaderFormats)[keyof typeof backupHeaderFormats];
   /** The name of the backup's directory. */
   readonly id: string;
   readonly clusterId: string;
@@ -60,7 +60,7 @@ export interface StoredFile {
 }
 
 /** An object that has content outside the store. */
-export interface Subject {
+export interface BackupSubject {
   readonly kind: 'Image' | 'Instance' | 'StorageVolume';
   readonly namespace: string;
   readonly name: string;
@@ -68,7 +68,7 @@ export interface Subject {
 }
 
 /** A backed-up disk or image. Its file has the format of an Image's content. */
-export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject {
+export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, BackupSubject {
   readonly metadataBytes?: number | undefined;
   /** The object as it was when its disk was captured. Backups of release 0.2 have the object only in their copy of the store. */
   readonly object?: Image | Instance | StorageVolume | undefined;
@@ -80,22 +80,22 @@ export interface BackupIndex {
   readonly store: StoredFile;
   readonly items: readonly BackupItem[];
   /** What the backup should contain but does not. */
-  readonly missing: readonly (Subject & { readonly reason: string })[];
+  readonly missing: readonly (BackupSubject & { readonly reason: string })[];
 }
 
 const words = { Image: 'image', Instance: 'instance', StorageVolume: 'volume' } as const;
 
-export function nameSubject({ kind, namespace, name }: Omit<Subject, 'uid'>): string {
+export function nameSubject({ kind, namespace, name }: Omit<BackupSubject, 'uid'>): string {
   return `${words[kind]} ${namespace}/${name}`;
 }
 
 /** Returns the file name of a disk or image in a restic snapshot. */
-export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>, ending = '.tar'): string {
+export function nameResticFile({ kind, namespace, name }: Omit<BackupSubject, 'uid'>, ending = '.tar'): string {
   return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : ending}`;
 }
 
 /** Lists what the backup has no sound copy of. With any entry, the backup is partial. */
-export function listMissing({ items, missing }: Pick<BackupIndex, 'items' | 'missing'>): string[] {
+export function listMissingBackupItems({ items, missing }: Pick<BackupIndex, 'items' | 'missing'>): string[] {
   const saved = new Set(items.map(nameSubject));
   return [
     ...missing.map((one) => `${nameSubject(one)}: ${one.reason}`),

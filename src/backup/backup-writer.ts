@@ -8,24 +8,24 @@ import { sendContent } from '../runtime/send-content.ts';
 import { nameDiskFile, storeFile, type BackupDirectory } from './backup-directory.ts';
 import {
   nameResticFile,
-  type BackupLabel,
+  type BackupHeader,
   type StoredFile,
-  type Subject,
+  type BackupSubject,
   type BackupItem,
 } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
-import { openImage, openSnapshot, reach, type ContentDeps } from './open-content.ts';
+import { openImage, openSnapshot, requireMemberEndpoint, type ContentDeps } from './open-content.ts';
 import type { Repository } from './restic/repository.ts';
-import { saveContent, type SavedContent, type Transfer } from './restic/save-content.ts';
+import { saveContent, type SavedContent, type SaveProgressOptions } from './restic/save-content.ts';
 import { findUnchangedImage } from './shared-images.ts';
 
 /** Writes and verifies the content of one backup, in one of the formats. */
 export interface BackupWriter {
   /** Whether the writer may save a disk at the same time as the store or an image. */
   readonly isConcurrent: boolean;
-  saveStore(archive: Buffer, transfer: Transfer): Promise<StoredFile>;
+  saveStore(archive: Buffer, transfer: SaveProgressOptions): Promise<StoredFile>;
   /** Saves the content of an instance, volume or image. `snapshot` is undefined for an image. */
-  saveItem(subject: Subject, snapshot: Snapshot | undefined, transfer: Transfer): Promise<SavedContent>;
+  saveItem(subject: BackupSubject, snapshot: Snapshot | undefined, transfer: SaveProgressOptions): Promise<SavedContent>;
 }
 
 /** A problem that does not fail the backup of a disk. */
@@ -36,16 +36,16 @@ export interface DiskWarning {
 
 interface IncrementalOrder {
   readonly repository: Repository;
-  readonly label: BackupLabel;
+  readonly label: BackupHeader;
   /** Resolves when the repository exists. */
   readonly created: Promise<void>;
   /** The images that the repository has from the last backup. */
   readonly savedImages: readonly BackupItem[];
-  readonly warn: (subject: Subject, warning: DiskWarning) => void;
+  readonly warn: (subject: BackupSubject, warning: DiskWarning) => void;
 }
 
 /** A line of the response of `snapshots/backup`. */
-export interface SendingStatus {
+export interface DiskBackupStatusLine {
   readonly sizeBytes?: number | undefined;
   readonly totalBytes?: number | undefined;
   readonly warning?: DiskWarning;
@@ -54,7 +54,7 @@ export interface SendingStatus {
 }
 
 export function createFullWriter(deps: ContentDeps, directory: BackupDirectory): BackupWriter {
-  async function save(file: string, chunks: Chunks, { signal, onProgress }: Transfer): Promise<StoredFile> {
+  async function save(file: string, chunks: Chunks, { signal, onProgress }: SaveProgressOptions): Promise<StoredFile> {
     const stored = await directory.write(file, watch(chunks, onProgress), signal);
     await directory.check(stored, signal, onProgress);
     return stored;
@@ -107,18 +107,18 @@ export function createIncrementalWriter(
 async function askMemberToSend(
   deps: ContentDeps,
   { metadata, status }: Snapshot,
-  { signal, onProgress }: Transfer,
+  { signal, onProgress }: SaveProgressOptions,
   warn: (warning: DiskWarning) => void,
 ): Promise<SavedContent | undefined> {
   const member = status?.member ?? '';
   const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
-  const response = await sendContent(await reach(deps, member, signal), request, signal).catch(
+  const response = await sendContent(await requireMemberEndpoint(deps, member, signal), request, signal).catch(
     ignoreReasons('Conflict'),
   );
   if (response === undefined) return undefined;
   try {
     for await (const line of createInterface({ input: response, signal })) {
-      const { sizeBytes, totalBytes, warning, saved, failure } = JSON.parse(line) as SendingStatus; // written by a member
+      const { sizeBytes, totalBytes, warning, saved, failure } = JSON.parse(line) as DiskBackupStatusLine; // written by a member
       if (saved !== undefined) return saved;
       if (failure !== undefined) throw new Error(failure);
       if (warning !== undefined) warn(warning);
@@ -132,7 +132,7 @@ async function askMemberToSend(
   }
 }
 
-async function* watch(chunks: Chunks, onProgress: Transfer['onProgress']): Chunks {
+async function* watch(chunks: Chunks, onProgress: SaveProgressOptions['onProgress']): Chunks {
   let sizeBytes = 0;
   for await (const chunk of chunks) {
     onProgress((sizeBytes += chunk.length));

@@ -4,7 +4,7 @@ import { findInconsistency } from '../api/capture/consistency.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { compareText } from '../base/compare-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import type { BackupLabel } from './backup-index.ts';
+import type { BackupHeader } from './backup-index.ts';
 import { isBucket, type BackupStore } from './backup-store.ts';
 
 const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
@@ -34,8 +34,8 @@ export async function listBackups(
   backupStore: BackupStore,
   signal: AbortSignal,
   warn?: (line: string) => void,
-): Promise<readonly BackupLabel[]> {
-  const labels: BackupLabel[] = [];
+): Promise<readonly BackupHeader[]> {
+  const labels: BackupHeader[] = [];
   for (const id of await backupStore.listDirectories(signal)) {
     const label = idPattern.test(id)
       ? await new BackupDirectory(backupStore, id).readLabel(signal)
@@ -51,7 +51,7 @@ export async function listBackups(
  * Chooses among a destination's backups, given newest first: the named one, else the newest complete one, else the newest that is not torn, else the newest.
  * Backups with all disks are preferred.
  */
-export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
+export function chooseBackup(labels: readonly BackupHeader[], id: string | undefined): BackupHeader {
   const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
   const whole = usable.filter(({ isSelective }) => isSelective !== true);
   const preferred = whole.length > 0 ? whole : usable;
@@ -68,7 +68,7 @@ export function chooseBackup(labels: readonly BackupLabel[], id: string | undefi
 }
 
 /** Returns the other backups of the same schedule and cluster. No other backup is ever removed. */
-export function listSiblings(labels: readonly BackupLabel[], own: BackupLabel): readonly BackupLabel[] {
+export function listBackupsOfSameSchedule(labels: readonly BackupHeader[], own: BackupHeader): readonly BackupHeader[] {
   return labels.filter(
     ({ id, clusterId, schedule }) =>
       id !== own.id && clusterId === own.clusterId && schedule === own.schedule,

@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { openWithoutLinks, pathIn } from '../base/open-without-links.ts';
+import { openWithoutLinks, pathInOpenDirectory } from '../base/open-without-links.ts';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore, TreeFile } from './backup-store.ts';
 
@@ -37,7 +37,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
           ? new Error(`directory ${place} does not exist: create or mount it`)
           : cause;
       });
-      const entries = await readdir(resolved === undefined ? place : pathIn(handle, ''), {
+      const entries = await readdir(resolved === undefined ? place : pathInOpenDirectory(handle, ''), {
         withFileTypes: true,
       });
       return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
@@ -50,7 +50,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
       try {
         const stream = handle.createWriteStream({ flush: true, highWaterMark: bufferBytes });
         await pipeline(chunks, stream, { signal });
-        await rename(draft, pathIn(parent, file));
+        await rename(draft, pathInOpenDirectory(parent, file));
       } catch (error) {
         await rm(draft, { force: true });
         throw explainFull(root, error);
@@ -62,7 +62,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
       await using parent = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
       if (parent === undefined) return undefined;
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
-      const handle = await open(pathIn(parent, file), flags)
+      const handle = await open(pathInOpenDirectory(parent, file), flags)
         .catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'))
         .catch(withPath(join(root.place, directory, file)));
       if (handle !== undefined && (await handle.stat()).isFile()) {
@@ -81,14 +81,14 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
       ) {
         await using parent = await openBelow(root, path).catch(ignoreCodes('ENOENT'));
         if (parent === undefined) return;
-        if (path === directory) await rm(pathIn(parent, name), { force: true });
-        else await rmdir(pathIn(parent, name)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
+        if (path === directory) await rm(pathInOpenDirectory(parent, name), { force: true });
+        else await rmdir(pathInOpenDirectory(parent, name)).catch(ignoreCodes('ENOTEMPTY', 'ENOENT'));
         if (path === '.') return;
       }
     },
     async hash(directory, file, signal) {
       await using parent = await openBelow(root, directory);
-      return await hashUncached(pathIn(parent, file), signal);
+      return await hashUncached(pathInOpenDirectory(parent, file), signal);
     },
     measureFreeBytes: () =>
       // Some FUSE file systems report no size at all.
@@ -106,7 +106,7 @@ async function createDraft(
     let parent: FileHandle | undefined;
     try {
       parent = await openBelow(root, directory, true);
-      const draft = pathIn(parent, `${file}.part`);
+      const draft = pathInOpenDirectory(parent, `${file}.part`);
       await rm(draft, { force: true });
       const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root.place, directory, file)));
       return { parent, draft, handle };
@@ -147,7 +147,7 @@ async function openBelow(root: Root, directory: string, isCreating = false): Pro
   let handle = await openRoot(root);
   for (const name of directory.split('/')) {
     await using parent = handle;
-    const path = pathIn(parent, name);
+    const path = pathInOpenDirectory(parent, name);
     if (isCreating)
       await mkdir(path, { mode: 0o700 })
         .then(() => sync(parent), ignoreCodes('EEXIST'))
@@ -161,8 +161,8 @@ async function listTree(root: Root, directory: string): Promise<readonly TreeFil
   await using handle = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
   if (handle === undefined) return [];
   const files: TreeFile[] = [];
-  for (const name of await readdir(pathIn(handle, ''))) {
-    const found = await lstat(pathIn(handle, name)).catch(ignoreCodes('ENOENT'));
+  for (const name of await readdir(pathInOpenDirectory(handle, ''))) {
+    const found = await lstat(pathInOpenDirectory(handle, name)).catch(ignoreCodes('ENOENT'));
     if (found?.isFile() === true) files.push({ path: name, sizeBytes: found.size });
     if (found?.isDirectory() !== true) continue;
     for (const { path, sizeBytes } of await listTree(root, join(directory, name)))

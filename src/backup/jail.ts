@@ -15,7 +15,7 @@ export async function canJail(): Promise<boolean> {
 }
 
 /** Returns the arguments of `nice` that start a jail. Its options, `--` and the command follow. `limits` are flags of prlimit. */
-export function describeJail(user: number, limits: readonly string[] = []): readonly string[] {
+export function buildJailArgs(user: number, limits: readonly string[] = []): readonly string[] {
   return [
     // The database and the instances get the CPU first, and the OOM killer picks the jail first.
     ...['choom', '--adjust=500', '--', 'prlimit', '--core=0', ...limits, '--'],
@@ -23,7 +23,7 @@ export function describeJail(user: number, limits: readonly string[] = []): read
   ];
 }
 
-/** Starts a short job in a jail. `words` begin with those of `describeJail`. */
+/** Starts a short job in a jail. `words` begin with those of `buildJailArgs`. */
 export function spawnJailed(
   words: readonly string[],
   options: Required<Pick<SpawnOptions, 'signal' | 'stdio' | 'timeout'>>,

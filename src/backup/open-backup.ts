@@ -1,13 +1,13 @@
 import { readTextFile } from '../documents/read-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import { listMissing, type BackupIndex, type BackupLabel } from './backup-index.ts';
+import { listMissingBackupItems, type BackupIndex, type BackupHeader } from './backup-index.ts';
 import type { BackupStore } from './backup-store.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
 import { parseKeys } from './encryption.ts';
 import {
   findLockedBackup,
-  listWithLocked,
-  refuseSuspicious,
+  listBackupsIncludingLocked,
+  throwIfTamperingSuspected,
   findExpiredBackup,
   type LockedBackup,
 } from './lock/locked-backups.ts';
@@ -20,7 +20,7 @@ export interface BackupChoice {
 }
 
 export interface OpenedBackup {
-  readonly label: BackupLabel;
+  readonly label: BackupHeader;
   readonly index: BackupIndex;
   readonly directory: BackupDirectory;
 }
@@ -55,7 +55,7 @@ export async function openBackup(
       `it is read from the versions that were locked from ${label.lockedAt ?? ''} until ${label.lockedUntil ?? ''}`,
     );
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
-  for (const line of listMissing(index)) report(`it lacks ${line}`);
+  for (const line of listMissingBackupItems(index)) report(`it lacks ${line}`);
   return { label, index, directory };
 }
 
@@ -84,9 +84,9 @@ async function chooseNewest(
   backupStore: BackupStore,
   signal: AbortSignal,
   report: (line: string) => void,
-): Promise<BackupLabel> {
-  const listing = await listWithLocked(backupStore, signal, report);
-  refuseSuspicious(listing);
+): Promise<BackupHeader> {
+  const listing = await listBackupsIncludingLocked(backupStore, signal, report);
+  throwIfTamperingSuspected(listing);
   const label = chooseBackup(listing.backups, undefined);
   const newest = listing.backups.find(
     (one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective,

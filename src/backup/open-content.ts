@@ -7,7 +7,7 @@ import type { Clock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { sendContent } from '../runtime/send-content.ts';
-import type { Subject } from './backup-index.ts';
+import type { BackupSubject } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 
 export interface ContentDeps {
@@ -25,7 +25,7 @@ export interface Content {
 /** Opens the image's content on the first member that can serve it. */
 export async function openImage(
   deps: ContentDeps,
-  { namespace, name }: Subject,
+  { namespace, name }: BackupSubject,
   signal: AbortSignal,
 ): Promise<Content> {
   const { status } = (await deps.clusterApi.get(images, { namespace, name }, signal)) ?? {};
@@ -34,7 +34,7 @@ export async function openImage(
   for (const holder of status?.members?.filter(({ state }) => state === 'Ready') ?? []) {
     try {
       const chunks = await sendContent(
-        await reach(deps, holder.name, signal),
+        await requireMemberEndpoint(deps, holder.name, signal),
         { method: 'GET', path },
         signal,
       );
@@ -54,7 +54,7 @@ export async function openSnapshot(
 ): Promise<Content> {
   const path = `${resourcePath(snapshots, metadata)}/content${compression ? `?compression=${compression}` : ''}`;
   const response = await sendContent(
-    await reach(deps, status?.member ?? '', signal),
+    await requireMemberEndpoint(deps, status?.member ?? '', signal),
     { method: 'GET', path },
     signal,
   );
@@ -62,7 +62,7 @@ export async function openSnapshot(
 }
 
 /** Throws if the member is offline. */
-export async function reach(
+export async function requireMemberEndpoint(
   { clusterApi, findEndpoint }: ContentDeps,
   name: string,
   signal: AbortSignal,

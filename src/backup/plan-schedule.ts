@@ -1,4 +1,4 @@
-import { explainUnscheduled } from '../api/cluster/backup.ts';
+import { explainInactiveSchedule } from '../api/cluster/backup.ts';
 import { lacksFeature } from '../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
@@ -8,7 +8,7 @@ import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/back
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import { withoutTenantText } from '../api/tenant-text.ts';
 import { mebibyte } from '../base/sizes.ts';
-import { listMissing, type BackupLabel } from './backup-index.ts';
+import { listMissingBackupItems, type BackupHeader } from './backup-index.ts';
 import type { LockStatus } from './lock/lock-backups.ts';
 import type { TakenBackup } from './take-backup.ts';
 
@@ -55,7 +55,7 @@ export function chooseFormat(
 }
 
 /** Returns the status after a run, with its backup or its failure. */
-export function reportRun(
+export function buildStatusAfterRun(
   stored: BackupSchedule,
   running: Running,
   outcome: FinishedRun | { readonly failure: string },
@@ -71,7 +71,7 @@ export function reportRun(
     index,
     lock,
   } = outcome;
-  const missing = [...(lock instanceof Error ? [`its lock: ${lock.message}`] : []), ...listMissing(index)];
+  const missing = [...(lock instanceof Error ? [`its lock: ${lock.message}`] : []), ...listMissingBackupItems(index)];
   // The date is about the newest backup too, so it goes if that one is not locked.
   status.lockedUntil = lock instanceof Error ? undefined : lock?.lockedUntil;
   if (!(lock instanceof Error)) status.versionList = lock && { ...lock.versionList, to: lock.to };
@@ -109,9 +109,9 @@ function describeReading({ index, warning }: TakenBackup): string {
  * Returns a schedule's status for a cluster restored from one of its backups. That backup's copy of the store was taken
  * mid-run, so it shows the run as in progress; this marks it as finished.
  */
-export function reportRestored(
+export function buildStatusAfterRestore(
   { status = {} }: BackupSchedule,
-  label: BackupLabel | undefined,
+  label: BackupHeader | undefined,
 ): BackupScheduleStatus {
   const { running, ...rest } = status;
   if (label === undefined || running?.id !== label.id || label.state === 'Unfinished') return status;
@@ -160,7 +160,7 @@ function complete(
 
 function describeReady(schedule: Pick<BackupSchedule, 'spec' | 'status'>): ConditionText {
   const { lastRun } = schedule.status ?? {};
-  const idle = explainUnscheduled(schedule);
+  const idle = explainInactiveSchedule(schedule);
   const note = idle === undefined ? '' : `; ${idle}`;
   if (lastRun === undefined)
     return { status: 'True', reason: 'Pending', message: `no backup has run yet${note}` };

@@ -6,24 +6,24 @@ import { clusterName } from '../api/names.ts';
 import { atMostEvery } from '../base/at-most-every.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { Random } from '../runtime/backoff.ts';
 import { commit } from '../runtime/commit.ts';
 import { createInformer } from '../runtime/create-informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import { labelFormats, type BackupLabel } from './backup-index.ts';
+import { backupHeaderFormats, type BackupHeader } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
-import { type LockOrder, type LockStatus, lockBackups, requireVersions } from './lock/lock-backups.ts';
-import { openPlace, type PlaceDeps } from './open-place.ts';
-import { chooseFormat, planSchedule, reportRun, type FinishedRun } from './plan-schedule.ts';
+import { type LockRequest, type LockStatus, lockBackups, requireVersionedStore } from './lock/lock-backups.ts';
+import { openBackupDestination, type DestinationDeps } from './open-backup-destination.ts';
+import { chooseFormat, planSchedule, buildStatusAfterRun, type FinishedRun } from './plan-schedule.ts';
 import { runBackup } from './run-backup.ts';
 import type { TakeBackupDeps } from './take-backup.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface BackupDeps extends TakeBackupDeps, Omit<PlaceDeps, 'clusterApi'> {
+export interface BackupDeps extends TakeBackupDeps, Omit<DestinationDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
@@ -60,7 +60,7 @@ export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): P
     handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);
-  ownKeys(informer, isOtherSpec).feed(queue, signal);
+  ownKeys(informer, hasSpecChanged).feed(queue, signal);
   await queue.run(signal);
 }
 
@@ -87,9 +87,9 @@ async function reconcile(
       : { recheckMs: Math.min(Date.parse(nextRunAt) - clock.now(), longestRestMs) };
   const outcome = await run(deps, { ...stored, status }, running, signal).catch((error: unknown) => {
     signal.throwIfAborted();
-    return { failure: briefLine(describeError(error), 1_000) };
+    return { failure: sanitizeAndTruncateLine(describeError(error), 1_000) };
   });
-  await report(deps, name, (current) => reportRun(current, running, outcome, clock.now()), running, signal);
+  await report(deps, name, (current) => buildStatusAfterRun(current, running, outcome, clock.now()), running, signal);
   return { recheckMs: 0 };
 }
 
@@ -105,9 +105,9 @@ async function run(
     spec,
     status,
   } = stored;
-  const place = { ...(await openPlace(deps, stored, signal)), workDirectory };
-  const label: BackupLabel = {
-    format: labelFormats[status?.format ?? 'Full'],
+  const place = { ...(await openBackupDestination(deps, stored, signal)), workDirectory };
+  const label: BackupHeader = {
+    format: backupHeaderFormats[status?.format ?? 'Full'],
     id: running.id,
     clusterId,
     schedule: name,
@@ -132,7 +132,7 @@ async function run(
   const { lockDays } = spec;
   if (lockDays === undefined) return backUp();
   const { backupStore } = place;
-  await requireVersions(backupStore).requireObjectLock(signal);
+  await requireVersionedStore(backupStore).requireObjectLock(signal);
   const taken = await backUp();
   const order = {
     backupStore,
@@ -154,17 +154,17 @@ async function run(
 
 async function tryLocking(
   { clock }: BackupDeps,
-  order: Omit<LockOrder, 'nowMs'>,
+  order: Omit<LockRequest, 'nowMs'>,
   parent: AbortSignal,
 ): Promise<Error | LockStatus> {
   const notify = atMostEvery(clock, reportAgainMs, order.report);
   const lock = async (moved: () => void, signal: AbortSignal): Promise<LockStatus> => {
-    const nowMs = await requireVersions(order.backupStore).requireObjectLock(signal);
+    const nowMs = await requireVersionedStore(order.backupStore).requireObjectLock(signal);
     return lockBackups({ ...order, nowMs, report: (message) => notify(message).then(moved) }, signal);
   };
   return withIdleTimeout(clock, lock, parent).catch((error: unknown) => {
     parent.throwIfAborted();
-    return new Error(briefLine(describeError(error), 500));
+    return new Error(sanitizeAndTruncateLine(describeError(error), 500));
   });
 }
 

@@ -1,30 +1,30 @@
 import { findInconsistency } from '../api/capture/consistency.ts';
-import { keptBackups } from '../api/cluster/backup.ts';
+import { defaultBackupsToKeep } from '../api/cluster/backup.ts';
 import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
-import type { BackupLabel } from './backup-index.ts';
-import { listSiblings } from './catalog.ts';
+import type { BackupHeader } from './backup-index.ts';
+import { listBackupsOfSameSchedule } from './catalog.ts';
 
 export type Retention = Pick<BackupScheduleSpec, 'keep' | 'keepDaily' | 'keepMonthly' | 'keepWeekly'>;
 
 const dayMs = 86_400_000;
-const dayOf = ({ startedAt }: BackupLabel): number => Math.floor(Date.parse(startedAt) / dayMs);
+const dayOf = ({ startedAt }: BackupHeader): number => Math.floor(Date.parse(startedAt) / dayMs);
 // Day 0 was a Thursday, and weeks start on Monday.
-const weekOf = (label: BackupLabel): number => Math.floor((dayOf(label) + 3) / 7);
-const monthOf = ({ startedAt }: BackupLabel): string => startedAt.slice(0, 'YYYY-MM'.length);
+const weekOf = (label: BackupHeader): number => Math.floor((dayOf(label) + 3) / 7);
+const monthOf = ({ startedAt }: BackupHeader): string => startedAt.slice(0, 'YYYY-MM'.length);
 
 /**
  * Returns the backups that no retention rule keeps once `current` is finished. `labels` describes all backups, newest first. A
  * partial backup never displaces a complete one, nor a torn one any other, and `current` stays even if the clock was set back.
  */
 export function listExpired(
-  labels: readonly BackupLabel[],
-  current: BackupLabel,
+  labels: readonly BackupHeader[],
+  current: BackupHeader,
   retention: Retention,
-): readonly BackupLabel[] {
+): readonly BackupHeader[] {
   const { keepDaily = 0, keepWeekly = 0, keepMonthly = 0 } = retention;
-  const { keep = keepDaily + keepWeekly + keepMonthly > 0 ? 1 : keptBackups } = retention;
+  const { keep = keepDaily + keepWeekly + keepMonthly > 0 ? 1 : defaultBackupsToKeep } = retention;
   // A backup from the future neither counts nor expires, because either clock may have been the wrong one.
-  const earlier = listSiblings(labels, current).filter(
+  const earlier = listBackupsOfSameSchedule(labels, current).filter(
     ({ startedAt }) => !(Date.parse(startedAt) > Date.parse(current.startedAt)),
   );
   const all = [current, ...earlier];
@@ -34,8 +34,8 @@ export function listExpired(
   const recent =
     oldestComplete === undefined ? finished : finished.slice(0, finished.indexOf(oldestComplete));
   const partial = recent.filter(({ state }) => state === 'Partial');
-  const isUntorn = (label: BackupLabel): boolean => findInconsistency(label) === undefined;
-  const byCalendar = (periodOf: (label: BackupLabel) => number | string, count: number): BackupLabel[] =>
+  const isUntorn = (label: BackupHeader): boolean => findInconsistency(label) === undefined;
+  const byCalendar = (periodOf: (label: BackupHeader) => number | string, count: number): BackupHeader[] =>
     // The later passes also keep a partial backup for each period that has no complete one.
     [complete, finished.filter(isUntorn), finished].flatMap((candidates) =>
       [...Map.groupBy(candidates, periodOf).values()]

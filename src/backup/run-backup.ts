@@ -3,28 +3,28 @@ import type { BackupScheduleSpec } from '../api/generated/backup-schedule.ts';
 import { describeError } from '../base/describe-error.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import {
-  labelFormats,
+  backupHeaderFormats,
   type BackupIndex,
-  type BackupLabel,
-  listMissing,
-  type Subject,
+  type BackupHeader,
+  listMissingBackupItems,
+  type BackupSubject,
   nameSubject,
 } from './backup-index.ts';
 import { createFullWriter, createIncrementalWriter, type DiskWarning } from './backup-writer.ts';
-import { listBackups, listSiblings } from './catalog.ts';
+import { listBackups, listBackupsOfSameSchedule } from './catalog.ts';
 import { chooseRepository } from './restic/choose-repository.ts';
 import { findRestic } from './restic/launch-restic.ts';
-import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
+import { isRepositoryName, Repository, type RepositoryLocation, type ResticOperationOptions } from './restic/repository.ts';
 import { listExpired } from './retention.ts';
 import { listImageSnapshots, listSavedImages } from './shared-images.ts';
-import { takeBackup, type BackupOrder, type TakenBackup, type TakeBackupDeps } from './take-backup.ts';
+import { takeBackup, type BackupRequest, type TakenBackup, type TakeBackupDeps } from './take-backup.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface Run extends Pick<BackupOrder, 'report'> {
-  readonly place: RepositoryPlace;
+export interface Run extends Pick<BackupRequest, 'report'> {
+  readonly place: RepositoryLocation;
   readonly spec: Omit<BackupScheduleSpec, 'to'>;
   /** The summary (`backup.json`) of the backup to write, still marked as unfinished. */
-  readonly label: BackupLabel;
+  readonly label: BackupHeader;
   /** Reports a problem that does not fail the backup. */
   readonly warn: (
     reason: DiskWarning['reason'] | 'RemovalFailed' | 'RepositoryDamaged',
@@ -37,14 +37,14 @@ export interface Run extends Pick<BackupOrder, 'report'> {
 /** Writes one backup, and then removes those that have expired. */
 export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSignal): Promise<TakenBackup> {
   const { place, spec, report, warn } = run;
-  const inTime = <T>(act: (work: Work) => Promise<T>): Promise<T> =>
+  const inTime = <T>(act: (work: ResticOperationOptions) => Promise<T>): Promise<T> =>
     withIdleTimeout(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);
-  const cleanUp = (act: (work: Work) => Promise<void>): Promise<void> =>
+  const cleanUp = (act: (work: ResticOperationOptions) => Promise<void>): Promise<void> =>
     inTime(act).catch((error: unknown) => {
       signal.throwIfAborted();
       warn('RemovalFailed', `cannot prune older backups: ${describeError(error)}`);
     });
-  const isIncremental = run.label.format === labelFormats.Incremental;
+  const isIncremental = run.label.format === backupHeaderFormats.Incremental;
   if (isIncremental) await findRestic();
   const chosen = isIncremental ? await inTime((work) => chooseRepository(place, run.label, work)) : undefined;
   if (chosen?.damage !== undefined)
@@ -62,7 +62,7 @@ export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSig
     garbage.hasRemoved = true;
     garbage.hasRemoved = (await removeBackups(...args)) || hadRemoved;
   };
-  const removeUnfinished = (work: Work): Promise<void> =>
+  const removeUnfinished = (work: ResticOperationOptions): Promise<void> =>
     remove(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
   // Write our summary before removing interrupted backups, so that their repository stays referenced. If that fails, as on a
   // full disk, remove them first.
@@ -76,7 +76,7 @@ export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSig
   const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
   const settled = created.catch(() => undefined);
   const notes: string[] = [];
-  const warnOf = (subject: Subject, { reason, message }: DiskWarning): void => {
+  const warnOf = (subject: BackupSubject, { reason, message }: DiskWarning): void => {
     warn(reason, `${nameSubject(subject)}: ${message}`);
     if (reason === 'ChangeMissed') notes.push(`${nameSubject(subject)}: ${message}`);
   };
@@ -118,15 +118,15 @@ function listSnapshots({ store, items }: BackupIndex): readonly string[] {
   return [store, ...items].flatMap(({ restic }) => restic?.snapshot ?? []);
 }
 
-function finishLabel(label: BackupLabel, { store, items, missing }: BackupIndex): BackupLabel {
+function finishLabel(label: BackupHeader, { store, items, missing }: BackupIndex): BackupHeader {
   const files = [store, ...items];
   const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
   const addedBytes = store.restic && files.reduce((sum, { restic }) => sum + (restic?.addedBytes ?? 0), 0);
-  const state = listMissing({ items, missing }).length === 0 ? 'Complete' : 'Partial';
+  const state = listMissingBackupItems({ items, missing }).length === 0 ? 'Complete' : 'Partial';
   const captures = items.filter(({ kind }) => kind !== 'Image').map(({ capture }) => capture);
   const { consistency } = captures.length === 0 ? {} : combineCaptures(captures);
   const format = items.some(({ restic }) => restic?.pieces !== undefined)
-    ? labelFormats.Pieces
+    ? backupHeaderFormats.Pieces
     : label.format;
   return { ...label, format, state, sizeBytes, addedBytes, consistency };
 }
@@ -137,18 +137,18 @@ function finishLabel(label: BackupLabel, { store, items, missing }: BackupIndex)
  * Returns whether there were any.
  */
 async function removeBackups(
-  place: RepositoryPlace,
-  current: BackupLabel,
-  choose: (siblings: readonly BackupLabel[]) => readonly BackupLabel[],
-  work: Work,
+  place: RepositoryLocation,
+  current: BackupHeader,
+  choose: (siblings: readonly BackupHeader[]) => readonly BackupHeader[],
+  work: ResticOperationOptions,
 ): Promise<boolean> {
   const { backupStore } = place;
   const { signal, onProgress } = work;
   const labels = await listBackups(backupStore, signal);
-  const chosen = choose(listSiblings(labels, current));
+  const chosen = choose(listBackupsOfSameSchedule(labels, current));
   const remaining = [current, ...labels.filter((one) => !chosen.includes(one))];
-  const listShared = ({ imageSnapshots = [] }: BackupLabel): readonly string[] => imageSnapshots;
-  const directoryOf = ({ id }: BackupLabel): BackupDirectory => new BackupDirectory(backupStore, id);
+  const listShared = ({ imageSnapshots = [] }: BackupHeader): readonly string[] => imageSnapshots;
+  const directoryOf = ({ id }: BackupHeader): BackupDirectory => new BackupDirectory(backupStore, id);
   for (const one of chosen) await directoryOf(one).invalidate(one, signal);
   for (const [name, users] of Map.groupBy(chosen, ({ repository }) => repository)) {
     if (!isRepositoryName(name)) continue;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { fetchOutbound } from '../base/net/outbound/fetch-outbound.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { mebibyte } from '../base/sizes.ts';
 import type { BucketAccess } from './backup-store.ts';
 import { type S3Request, signRequest } from './s3-sign.ts';
@@ -20,7 +20,7 @@ export class S3Error extends Error {
   readonly status: number;
 
   constructor(status: number, xml: string) {
-    const read = (element: string): string => briefLine(readElement(xml, element), 200);
+    const read = (element: string): string => sanitizeAndTruncateLine(readElement(xml, element), 200);
     super(
       `S3 returned ${status} with the error ${read('Code') || 'Unknown'}: ${read('Message') || 'no message'}`,
     );

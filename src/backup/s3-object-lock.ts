@@ -2,7 +2,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { ignoreCodes } from '../base/system-code-of.ts';
 import type { BucketAccess, VersionedStore } from './backup-store.ts';
 import { S3Error, createS3Fetch, readElement } from './s3-fetch.ts';
-import { retried } from './s3-retry.ts';
+import { withS3Retries } from './s3-retry.ts';
 import { escapeReserved } from './s3-sign.ts';
 
 interface Location {
@@ -18,7 +18,7 @@ export function openObjectLock(
   access: BucketAccess,
 ): Pick<VersionedStore, 'lock' | 'requireObjectLock'> {
   function send(target: string, init: RequestInit, signal: AbortSignal): Promise<Response> {
-    return retried(async () => {
+    return withS3Retries(async () => {
       const response = await createS3Fetch(access, signal)(`${origin}/${bucket}/${target}`, init);
       if (!response.ok) throw new S3Error(response.status, await response.text());
       return response;

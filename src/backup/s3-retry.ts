@@ -12,7 +12,7 @@ const transientCodes = [
 const retryAfterMs = [1_000, 10_000];
 
 /** S3 fails a few requests among thousands by design. A refusal is not retried. */
-export async function retried<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+export async function withS3Retries<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (const waitMs of retryAfterMs) {
     try {
       return await ask();

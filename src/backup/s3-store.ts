@@ -5,7 +5,7 @@ import { createS3Fetch } from './s3-fetch.ts';
 import { openObjectLock } from './s3-object-lock.ts';
 import { cutIntoParts } from './s3-parts.ts';
 import type { BucketAccess, ByteRange, Chunks, BackupStore } from './backup-store.ts';
-import { retried, statusOf } from './s3-retry.ts';
+import { withS3Retries, statusOf } from './s3-retry.ts';
 import { defaultRegion } from './s3-sign.ts';
 
 interface ListOptions {
@@ -36,7 +36,7 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
       fetch: createS3Fetch(access, signal),
     });
   async function listObjects(prefix: string, options: ListOptions, signal: AbortSignal) {
-    const found = await retried(
+    const found = await withS3Retries(
       () => connect(signal).listObjects('/', prefix, undefined, { ...options }),
       signal,
     );
@@ -52,8 +52,8 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
   }
   async function open(path: string, query: VersionQuery, signal: AbortSignal, range?: ByteRange) {
     const key = root + path;
-    if (range !== undefined) return retried(() => readRange(connect(signal), key, range, query), signal);
-    return (await retried(() => connect(signal).getObjectResponse(key, query), signal))?.body ?? undefined;
+    if (range !== undefined) return withS3Retries(() => readRange(connect(signal), key, range, query), signal);
+    return (await withS3Retries(() => connect(signal).getObjectResponse(key, query), signal))?.body ?? undefined;
   }
   return {
     versions: {
@@ -79,7 +79,7 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
       upload(connect, `${root}${directory}/${file}`, chunks, signal),
     open: (directory, file, signal, range) => open(`${directory}/${file}`, {}, signal, range),
     async remove(directory, file, signal) {
-      await retried(() => connect(signal).deleteObject(`${root}${directory}/${file}`), signal);
+      await withS3Retries(() => connect(signal).deleteObject(`${root}${directory}/${file}`), signal);
     },
   };
 }
@@ -118,14 +118,14 @@ async function upload(
   try {
     for await (const { bytes, isLast } of cutIntoParts(chunks)) {
       if (uploadId === undefined && isLast) {
-        await (await retried(() => bucket.putObject(key, bytes), signal)).body?.cancel();
+        await (await withS3Retries(() => bucket.putObject(key, bytes), signal)).body?.cancel();
         return;
       }
-      const id = (uploadId ??= await retried(() => bucket.getMultipartUploadId(key), signal));
-      parts.push(await retried(() => uploadPart(bucket, key, id, bytes, parts.length + 1), signal));
+      const id = (uploadId ??= await withS3Retries(() => bucket.getMultipartUploadId(key), signal));
+      parts.push(await withS3Retries(() => uploadPart(bucket, key, id, bytes, parts.length + 1), signal));
       sizeBytes += bytes.length;
     }
-    await retried(() => bucket.completeMultipartUpload(key, uploadId ?? '', parts), signal).catch(
+    await withS3Retries(() => bucket.completeMultipartUpload(key, uploadId ?? '', parts), signal).catch(
       async (error: unknown) => {
         // An earlier attempt, whose answer was lost, may have completed the upload.
         const stored =

@@ -1,9 +1,9 @@
 // An image never changes, so the backups in one repository share its restic snapshot.
 import { images } from '../api/generated/resources.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import type { BackupIndex, BackupItem, BackupLabel, Subject } from './backup-index.ts';
+import type { BackupIndex, BackupItem, BackupHeader, BackupSubject } from './backup-index.ts';
 import type { ContentDeps } from './open-content.ts';
-import type { Repository, RepositoryPlace, Work } from './restic/repository.ts';
+import type { Repository, RepositoryLocation, ResticOperationOptions } from './restic/repository.ts';
 import type { SavedContent } from './restic/save-content.ts';
 
 /** Their IDs must fit into a backup's label. Further images are saved by each backup. */
@@ -18,10 +18,10 @@ export function listImageSnapshots({ items }: BackupIndex): readonly string[] {
 
 /** Returns the images of the last backup that the next one may use. */
 export async function listSavedImages(
-  { backupStore, key }: RepositoryPlace,
+  { backupStore, key }: RepositoryLocation,
   repository: Repository,
-  last: BackupLabel | undefined,
-  work: Work,
+  last: BackupHeader | undefined,
+  work: ResticOperationOptions,
 ): Promise<readonly BackupItem[]> {
   if (last?.imageSnapshots === undefined || last.imageSnapshots.length === 0) return [];
   const usable = new Set(last.imageSnapshots).intersection(await repository.listSnapshots(work));
@@ -37,7 +37,7 @@ export async function listSavedImages(
 export async function findUnchangedImage(
   { clusterApi }: ContentDeps,
   savedImages: readonly BackupItem[],
-  subject: Subject,
+  subject: BackupSubject,
   signal: AbortSignal,
 ): Promise<SavedContent | undefined> {
   const saved = savedImages.find(({ uid }) => uid === subject.uid);

@@ -3,14 +3,14 @@ import { images, instances, storageVolumes } from '../api/generated/resources.ts
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
-import type { Subject } from './backup-index.ts';
+import type { BackupSubject } from './backup-index.ts';
 
 /** The fields that instances and volumes share. An image has only the conditions. */
 export interface SubjectObject extends KubernetesObject {
   readonly status?: Pick<InstanceStatus, 'conditions' | 'member'> | undefined;
 }
 
-const subjectResources: Readonly<Record<Subject['kind'], Resource<SubjectObject>>> = {
+const subjectResources: Readonly<Record<BackupSubject['kind'], Resource<SubjectObject>>> = {
   Image: images,
   Instance: instances,
   StorageVolume: storageVolumes,
@@ -18,7 +18,7 @@ const subjectResources: Readonly<Record<Subject['kind'], Resource<SubjectObject>
 
 export function getSubject(
   clusterApi: Pick<ClusterReader, 'get'>,
-  { kind, namespace, name }: Omit<Subject, 'uid'>,
+  { kind, namespace, name }: Omit<BackupSubject, 'uid'>,
   signal: AbortSignal,
 ): Promise<SubjectObject | undefined> {
   return clusterApi.get(subjectResources[kind], { namespace, name }, signal);

@@ -1,24 +1,24 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
-import { type Amount, createProgressMeter } from '../api/formats/progress.ts';
+import { type ByteProgress, createProgressMeter } from '../api/formats/progress.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { images, instances, profiles, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { describeError } from '../base/describe-error.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { repeat } from '../base/repeat.ts';
 import {
   nameSubject,
   type BackupIndex,
   type BackupItem,
-  type BackupLabel,
-  type Subject,
+  type BackupHeader,
+  type BackupSubject,
 } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
-import { groupSubjects, type Group, alternateNamespaces } from './capture/group-subjects.ts';
-import { isDiskAlreadyDeleted, listWanted, type Selection, type Wanted } from './list-wanted.ts';
+import { groupSubjects, type Group, interleaveByNamespace } from './capture/group-subjects.ts';
+import { isDiskAlreadyDeleted, listItemsToBackUp, type Selection, type ItemToBackUp } from './list-items-to-back-up.ts';
 import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
@@ -29,7 +29,7 @@ export interface TakeBackupDeps extends ContentDeps {
   readonly tryStore: (archive: Buffer) => Promise<void>;
 }
 
-export interface BackupOrder {
+export interface BackupRequest {
   readonly writer: BackupWriter;
   readonly schedule: string;
   readonly selection: Selection;
@@ -38,7 +38,7 @@ export interface BackupOrder {
 }
 
 export interface TakenBackup {
-  readonly label: BackupLabel;
+  readonly label: BackupHeader;
   readonly index: BackupIndex;
   /** What the operator must know although the backup is sound. */
   readonly warning?: string | undefined;
@@ -49,11 +49,11 @@ const reportEveryMs = 3_000;
 /** Saves the store and each disk. A disk or image that fails is listed as missing in the index; other failures reject. */
 export async function takeBackup(
   deps: TakeBackupDeps,
-  order: BackupOrder,
+  order: BackupRequest,
   signal: AbortSignal,
 ): Promise<BackupIndex> {
   const { writer, schedule, selection } = order;
-  const atStart = listWanted(await listObjects(deps, signal), selection);
+  const atStart = listItemsToBackUp(await listObjects(deps, signal), selection);
   // The objects are listed before and after packing the store, to cover every disk that it mentions. The store is packed
   // before any disk is captured, so that it excludes this backup's temporary Snapshots.
   const archive = await withIdleTimeout(
@@ -62,7 +62,7 @@ export async function takeBackup(
     signal,
   );
   const objects = await listObjects(deps, signal);
-  const listed = [...atStart, ...listWanted(objects, selection)];
+  const listed = [...atStart, ...listItemsToBackUp(objects, selection)];
   const wanted = [...new Map(listed.map((one) => [one.uid, one])).values()];
   // Fail if the selection matches nothing, or retention would replace useful backups with empty ones.
   if (wanted.length === 0 && (selection.namespaces ?? selection.selector) !== undefined)
@@ -70,7 +70,7 @@ export async function takeBackup(
   const failed = new AbortController();
   const until = AbortSignal.any([signal, failed.signal]);
   const progress: Progress = { atStart, total: wanted.length, items: [], missing: [] };
-  const images = alternateNamespaces(wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]));
+  const images = interleaveByNamespace(wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]));
   const savingStore = withIdleTimeout(
     deps.clock,
     (moved, still) =>
@@ -78,10 +78,10 @@ export async function takeBackup(
     until,
   );
   const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
-    saveGroups(deps, order, { groups: alternateNamespaces(groupSubjects(wanted, objects)), progress }, until),
+    saveGroups(deps, order, { groups: interleaveByNamespace(groupSubjects(wanted, objects)), progress }, until),
   );
   // Other members upload the disks, so this member saves the images meanwhile. Images report progress only after the disks.
-  let report: BackupOrder['report'] = () => Promise.resolve();
+  let report: BackupRequest['report'] = () => Promise.resolve();
   const disksDone = savingDisks.then(() => (report = order.report));
   const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>
     saveGroups(deps, { ...order, report: (message) => report(message) }, { groups: images, progress }, until),
@@ -92,12 +92,12 @@ export async function takeBackup(
   until.throwIfAborted();
   const [store] = await savingStore;
   const ranks = new Map(wanted.map(({ uid }, rank) => [uid, rank]));
-  const byRank = (a: Wanted, b: Wanted): number => (ranks.get(a.uid) ?? 0) - (ranks.get(b.uid) ?? 0);
+  const byRank = (a: ItemToBackUp, b: ItemToBackUp): number => (ranks.get(a.uid) ?? 0) - (ranks.get(b.uid) ?? 0);
   return { store, items: progress.items.toSorted(byRank), missing: progress.missing.toSorted(byRank) };
 }
 
 interface Progress {
-  readonly atStart: readonly Wanted[];
+  readonly atStart: readonly ItemToBackUp[];
   readonly total: number;
   readonly items: BackupItem[];
   readonly missing: BackupIndex['missing'][number][];
@@ -105,7 +105,7 @@ interface Progress {
 
 async function saveGroups(
   deps: TakeBackupDeps,
-  order: BackupOrder,
+  order: BackupRequest,
   {
     groups,
     progress: { atStart, total, items, missing },
@@ -122,7 +122,7 @@ async function saveGroups(
         items.push(await save(deps, order, { one, doing, captured: captured.get(one.uid) }, signal));
       } catch (error) {
         signal.throwIfAborted();
-        const failure = briefLine(describeError(error), 500);
+        const failure = sanitizeAndTruncateLine(describeError(error), 500);
         const reason = await explainLack(deps, { one, failure, atStart }, signal).catch(() => failure);
         if (reason !== undefined) missing.push({ ...one, reason });
       }
@@ -174,18 +174,18 @@ async function capture(
 
 async function save(
   { clock }: TakeBackupDeps,
-  { writer, report }: BackupOrder,
+  { writer, report }: BackupRequest,
   {
     one,
     doing,
     captured,
-  }: { readonly one: Wanted; readonly doing: string; readonly captured: Captured | Error | undefined },
+  }: { readonly one: ItemToBackUp; readonly doing: string; readonly captured: Captured | Error | undefined },
   signal: AbortSignal,
 ): Promise<BackupItem> {
   if (captured instanceof Error) throw captured;
   const cancelled = new AbortController();
   const describe = createProgressMeter(clock, 'read');
-  let amount: Amount = { doneBytes: 0 };
+  let amount: ByteProgress = { doneBytes: 0 };
   const show = (): void =>
     void report(`${doing}, ${describe(amount)}`).catch((error: unknown) => cancelled.abort(error));
   const saved = await withIdleTimeout(
@@ -204,9 +204,9 @@ async function save(
 }
 
 interface Lack {
-  readonly one: Wanted;
+  readonly one: ItemToBackUp;
   readonly failure: string;
-  readonly atStart: readonly Wanted[];
+  readonly atStart: readonly ItemToBackUp[];
 }
 
 /** Returns why the backup lacks the instance, volume or image, or undefined if that was deleted since the backup began. */
@@ -238,9 +238,9 @@ async function removeSnapshots(
  * may be the missing one.
  */
 function explainAbsence(
-  { namespace }: Subject,
+  { namespace }: BackupSubject,
   instances: readonly Instance[],
-  atStart: readonly Subject[],
+  atStart: readonly BackupSubject[],
 ): string | undefined {
   const known = new Set(atStart.map(({ uid }) => uid));
   const successor = instances.find(

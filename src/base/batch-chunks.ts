@@ -1,4 +1,4 @@
-import { collectChunks } from './collect-chunks.ts';
+import { triggerGcForChunk } from './trigger-gc-for-chunk.ts';
 
 /** Stays below the size from which malloc maps each buffer separately. */
 const batchBytes = 128 * 1024;
@@ -8,7 +8,7 @@ export async function* batchChunks(chunks: AsyncIterable<Uint8Array>): AsyncGene
   const held: Uint8Array[] = [];
   let heldBytes = 0;
   for await (const chunk of chunks) {
-    collectChunks(chunk, 3);
+    triggerGcForChunk(chunk, 3);
     held.push(chunk);
     heldBytes += chunk.length;
     if (heldBytes < batchBytes) continue;

@@ -15,12 +15,12 @@ export interface Clock {
 }
 
 /** The time for an irreversible decision, such as an erasure or a certificate: one that has surely been reached. */
-export function earliestNow(clock: Pick<Clock, 'expectedNow' | 'now'>): number {
+export function nowLowerBound(clock: Pick<Clock, 'expectedNow' | 'now'>): number {
   return Math.min(clock.now(), clock.expectedNow?.() ?? Infinity);
 }
 
 /** The time from which a promise to keep something counts. */
-export function latestNow(clock: Pick<Clock, 'expectedNow' | 'now'>): number {
+export function nowUpperBound(clock: Pick<Clock, 'expectedNow' | 'now'>): number {
   return Math.max(clock.now(), clock.expectedNow?.() ?? 0);
 }
 

@@ -1,5 +1,5 @@
 /** Counters per holder, with their total. */
-export class Counts {
+export class KeyedCounters {
   total = 0;
   readonly #byHolder = new Map<string, number>();
 

@@ -58,7 +58,7 @@ export async function succeedsWithin(
 }
 
 /** Passes the chunks on, and renews the deadline with each. It then expires only if the writer or the reader stalls. */
-export async function* renewWithEach<T>(
+export async function* renewDeadlinePerChunk<T>(
   deadline: Pick<Deadline, 'renew'>,
   chunks: AsyncIterable<T>,
 ): AsyncGenerator<T> {

@@ -1,4 +1,4 @@
-import { Counts } from './counts.ts';
+import { KeyedCounters } from './counts.ts';
 
 export interface FairLimits {
   /** The number of workers that any work may use, and the maximum for one namespace. */
@@ -8,7 +8,7 @@ export interface FairLimits {
 }
 
 /** Runs `wait` without holding a worker. For waits whose length a user controls. */
-export type WhileIdle = <T>(wait: () => Promise<T>) => Promise<T>;
+export type ReleaseWorkerWhile = <T>(wait: () => Promise<T>) => Promise<T>;
 
 /** A worker that is held until it is disposed. */
 export interface Worker extends Disposable {
@@ -30,7 +30,7 @@ interface Line {
 /** Whether the namespace may start more work, given the work that is running. */
 export function hasFreeWorker(
   { workers, spareWorkers = 0 }: FairLimits,
-  running: Counts,
+  running: KeyedCounters,
   namespace: string,
 ): boolean {
   if (running.total < workers) return true;
@@ -43,7 +43,7 @@ export function hasFreeWorker(
  */
 export class FairQueue {
   readonly #limits: FairLimits;
-  readonly #running = new Counts();
+  readonly #running = new KeyedCounters();
   /** Ordered by how long each namespace has waited for its next worker. */
   readonly #lines = new Map<string, Line>();
 

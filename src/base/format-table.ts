@@ -1,4 +1,4 @@
-import { plainLine } from './plain-line.ts';
+import { sanitizeLine } from './sanitize-line.ts';
 
 /** Left-aligned columns as kubectl prints them: two or more blanks apart, nothing after the last one. */
 export function formatTable(
@@ -6,7 +6,7 @@ export function formatTable(
   rows: readonly (readonly string[])[],
   gap = 3,
 ): string {
-  const all = [header, ...rows].map((row) => row.map(plainLine));
+  const all = [header, ...rows].map((row) => row.map(sanitizeLine));
   const widths = header.map((_, column) =>
     all.reduce((max, row) => Math.max(max, (row[column] ?? '').length), 0),
   );

@@ -15,7 +15,7 @@ const maxDepth = 32;
  * Returns how a client's JSON exceeds the limits, if it does. This allocates nothing, whereas parsing a million nested
  * lists takes seconds. The text need not be valid.
  */
-export function findJsonExcess(text: string): string | undefined {
+export function findJsonLimitViolation(text: string): string | undefined {
   let values = 0;
   let depth = 0;
   let isInString = false;
@@ -36,5 +36,5 @@ export function findJsonExcess(text: string): string | undefined {
 
 /** Returns undefined for JSON that is invalid or exceeds the limits. */
 export function parseSmallJson(text: string): unknown {
-  return findJsonExcess(text) === undefined ? parseJson(text) : undefined;
+  return findJsonLimitViolation(text) === undefined ? parseJson(text) : undefined;
 }

@@ -32,7 +32,7 @@ export function listValues(container: object): readonly unknown[] {
 }
 
 /** Returns the object without its undefined properties. */
-export function knownOf(object: JsonObject): JsonObject {
+export function omitUndefined(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
 }
 

@@ -9,7 +9,7 @@ import { basename, dirname } from 'node:path';
 export const O_PATH = 0o10000000;
 
 /** Returns a path that stays within this open directory, even if that is renamed or replaced meanwhile. */
-export function pathIn({ fd }: FileHandle, name: string): string {
+export function pathInOpenDirectory({ fd }: FileHandle, name: string): string {
   return `/proc/self/fd/${fd}/${name}`;
 }
 
@@ -17,7 +17,7 @@ export function pathIn({ fd }: FileHandle, name: string): string {
 export async function openWithoutLinks(path: string, flags: number): Promise<FileHandle> {
   if (dirname(path) === path) return open(path, flags);
   await using parent = await openWithoutLinks(dirname(path), O_PATH | constants.O_DIRECTORY);
-  const inParent = pathIn(parent, basename(path));
+  const inParent = pathInOpenDirectory(parent, basename(path));
   return await open(inParent, flags | constants.O_NOFOLLOW).catch((error: unknown) => {
     if (error instanceof Error) error.message = error.message.replace(inParent, () => path);
     throw error;

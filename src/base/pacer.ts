@@ -4,7 +4,7 @@ import type { Clock } from './clock.ts';
 const sliceMs = 50;
 
 /** Returns a function to await between the stages of long work. It periodically yields to other requests and to heartbeats. */
-export function createPacer(clock: Pick<Clock, 'monotonicMs'>): () => Promise<void> {
+export function createEventLoopYielder(clock: Pick<Clock, 'monotonicMs'>): () => Promise<void> {
   let sinceMs = clock.monotonicMs();
   return async () => {
     if (clock.monotonicMs() - sinceMs < sliceMs) return;

@@ -15,7 +15,7 @@ export async function readMounts(): Promise<readonly Mount[]> {
     .trim()
     .split('\n')
     .map((line) => {
-      const [source = '', directory = '', type = '', list = ''] = line.split(' ', 4).map(unescapeWord);
+      const [source = '', directory = '', type = '', list = ''] = line.split(' ', 4).map(unescapeMountField);
       const options = list.split(',');
       return { source, directory, type, options, isReadOnly: options.includes('ro') };
     });
@@ -33,6 +33,6 @@ export function isAtOrBelow(path: string, directory: string): boolean {
   return `${path}/`.startsWith(join(directory, '/'));
 }
 
-export function unescapeWord(word: string): string {
+export function unescapeMountField(word: string): string {
   return word.replaceAll(/\\(\d{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 }

@@ -1,7 +1,7 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-import { syncNames } from './sync-to-disk.ts';
+import { fsyncDirectory } from './sync-to-disk.ts';
 
 /**
  * Readers see either the complete old file or the complete new one. Once this returns, the new one survives a power
@@ -21,5 +21,5 @@ export async function replaceFile(
 /** For a draft in the same directory, whose content has been synced. */
 export async function renameDurably(draft: string, file: string): Promise<void> {
   await rename(draft, file);
-  await syncNames(dirname(file));
+  await fsyncDirectory(dirname(file));
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ignoreCodes } from './system-code-of.ts';
 
 /** Makes the names in a directory survive a power failure, such as the result of a rename. */
-export async function syncNames(directory: string): Promise<void> {
+export async function fsyncDirectory(directory: string): Promise<void> {
   // Some file systems cannot sync a directory, and a user may be allowed to write to one but not to open it.
   await sync(directory).catch(ignoreCodes('EINVAL', 'EACCES'));
 }
@@ -15,7 +15,7 @@ export async function syncTree(directory: string): Promise<void> {
     if (entry.isDirectory()) await syncTree(join(directory, entry.name));
     else if (entry.isFile()) await sync(join(directory, entry.name));
   }
-  await syncNames(directory);
+  await fsyncDirectory(directory);
 }
 
 async function sync(path: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { describeHealed } from '../api/healing/describe-healed.ts';
+import { describeDiskAfterHealing } from '../api/healing/describe-disk-after-healing.ts';
 import { formatTable } from '../base/format-table.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
@@ -13,7 +13,7 @@ export async function explainPlacement(connection: ClusterConnection, name: stri
 export function formatPlacement({ metadata: { name }, status = {} }: Instance): string {
   const { member, placement, healed, epoch } = status;
   if (member !== undefined && healed !== undefined && healed.epoch === epoch)
-    return `${name} is on member ${member} because ${healed.from} failed: it was ${describeHealed(healed)}`;
+    return `${name} is on member ${member} because ${healed.from} failed: it was ${describeDiskAfterHealing(healed)}`;
   if (placement === undefined) {
     if (member !== undefined)
       return `${name} is on member ${member}; the scheduler made no choice, for example because the member was specified`;

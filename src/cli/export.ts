@@ -4,13 +4,13 @@ import { systemClock } from '../base/clock.ts';
 import { repeat } from '../base/repeat.ts';
 import { renameDurably } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
-import { exportArchive, type ExportOrder } from '../export/export-archive.ts';
+import { exportArchive, type ExportRequest } from '../export/export-archive.ts';
 import { sendContent } from '../runtime/send-content.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { asClient, findSubresource, throwAsUsage } from './shared/export-routes.ts';
 import { openExport } from './import/open-export.ts';
 import { findScratchDirectory } from './import/scratch-file.ts';
-import { reportVolumes, requireWithVolumes } from './instance/shared/attached-volumes.ts';
+import { reportVolumes, requireWithVolumesFeature } from './instance/shared/attached-volumes.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
 import { resolveOutputFile } from './shared/output-file.ts';
 import { openQuietProgress } from './shared/progress-line.ts';
@@ -28,7 +28,7 @@ export async function exportInstance(
 ): Promise<void> {
   const file = await resolveOutputFile(target);
   const instance = await getInstance(connection, name);
-  if (withVolumes) await requireWithVolumes(connection, 'export');
+  if (withVolumes) await requireWithVolumesFeature(connection, 'export');
   else
     await reportVolumes(
       connection,
@@ -59,7 +59,7 @@ export async function exportVolume(
 /** The file appears only when it is complete. */
 async function download(
   connection: ClusterConnection,
-  order: Omit<ExportOrder, 'spoolDirectory'>,
+  order: Omit<ExportRequest, 'spoolDirectory'>,
   target: string,
 ): Promise<void> {
   const { endpoint, signal } = connection;

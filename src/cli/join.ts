@@ -1,5 +1,5 @@
 import { decodeJoinToken } from '../api/formats/join-token.ts';
-import { findUserProblem } from '../base/find-user-problem.ts';
+import { findNonRootUserProblem } from '../base/find-non-root-user-problem.ts';
 import { readSecret } from '../base/read-secret.ts';
 import { discoverToken } from './shared/discovery/discover-token.ts';
 import { withPort } from './init/addresses.ts';
@@ -21,7 +21,7 @@ export interface JoinFlags {
 
 /** Joins this host to a cluster, with a token or with the passphrase that "muster init --discover" shows. */
 export async function joinHost(flags: JoinFlags): Promise<void> {
-  const userProblem = findUserProblem('muster join');
+  const userProblem = findNonRootUserProblem('muster join');
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir, discover = false, token } = flags;
   if (discover === (token !== undefined)) throw new UsageError('pass either --discover or --token TOKEN');

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { clientAddressOf, memberAddressOf } from '../api/cluster/client-address.ts';
 import { virtualAddressOf } from '../api/cluster/virtual-address-of.ts';
-import type { AuthorityAnswer } from '../api/cluster/authority.ts';
+import type { CaResponse } from '../api/cluster/authority.ts';
 import { isApiError } from '../api/api-error.ts';
 import { configMaps } from '../api/builtin.ts';
 import { clusters, members } from '../api/generated/resources.ts';
@@ -11,8 +11,8 @@ import { fetchAuthorities } from '../membership/client/fetch-authorities.ts';
 import { readKubeconfigDocument } from '../membership/client/read-kubeconfig-document.ts';
 import { formatYaml } from './shared/yaml.ts';
 import { withMemberContexts, type KubeconfigFile } from '../membership/client/member-contexts.ts';
-import { authorityPlace, readSuccessor } from '../membership/client/authority-certificate.ts';
-import { withAuthorities, type TrustingKubeconfig } from '../membership/client/kubeconfig-authorities.ts';
+import { renewedCaConfigMapRef, readRenewedCaCertificate } from '../membership/client/authority-certificate.ts';
+import { withAuthorities, type KubeconfigWithCas } from '../membership/client/kubeconfig-authorities.ts';
 import { withCluster, type ClusterConnection } from './shared/cluster-connection.ts';
 import { findKubeconfigFiles } from './shared/kubeconfig-files.ts';
 import { replaceKubeconfig } from './shared/replace-kubeconfig.ts';
@@ -20,12 +20,12 @@ import type { GlobalFlags } from './program/flags.ts';
 
 /** Writes every member's current address into the kubeconfig, so that clients can fail over when one is down. */
 export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
-  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  const file = findCurrentContextFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async (connection) => {
     const { clusterApi, signal } = connection;
     const { items } = await clusterApi.list(members, {}, signal);
     const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
-    const before = readKubeconfigDocument(file) as KubeconfigFile & TrustingKubeconfig; // the connection was opened with this file
+    const before = readKubeconfigDocument(file) as KubeconfigFile & KubeconfigWithCas; // the connection was opened with this file
     const own = connection.endpoint;
     const authorities = await fetchAuthorities(connection.endpoint, systemClock, signal);
     const trusting =
@@ -52,7 +52,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
 }
 
 /** Returns the file that sets `current-context`. The context's cluster and user must be in that file too. */
-export function findOwnFile(files: readonly string[]): string {
+export function findCurrentContextFile(files: readonly string[]): string {
   const [first = '', ...others] = files;
   if (others.length === 0) return first;
   // kubectl writes an empty current-context into a file that has none.
@@ -65,7 +65,7 @@ export function findOwnFile(files: readonly string[]): string {
  * Warns of a login from the old CA. It is not renewed automatically, because an attacker with the leaked key could have
  * issued it. An administrator who knows the user has to issue the new one.
  */
-function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: AuthorityAnswer): void {
+function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: CaResponse): void {
   const [signing] = certificates;
   if (certPem === undefined || signing === undefined || endsAt === undefined) return;
   const login = new X509Certificate(certPem);
@@ -78,13 +78,13 @@ function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: Auth
 }
 
 /** For members of earlier releases: in the CA's last year, a ConfigMap holds its renewed certificate, if the user may read it. */
-async function trustRenewed<T extends TrustingKubeconfig>(
+async function trustRenewed<T extends KubeconfigWithCas>(
   { clusterApi, signal }: ClusterConnection,
   file: T,
   caPem: string,
 ): Promise<T | undefined> {
   try {
-    const clusterPem = readSuccessor(await clusterApi.get(configMaps, authorityPlace, signal), caPem);
+    const clusterPem = readRenewedCaCertificate(await clusterApi.get(configMaps, renewedCaConfigMapRef, signal), caPem);
     return clusterPem === undefined
       ? undefined
       : withAuthorities(file, { clusterPems: [clusterPem], keepsOthers: true });

@@ -14,10 +14,10 @@ import {
 import { isApiError } from '../api/api-error.ts';
 import { formatKey } from '../api/resource.ts';
 import { formatTable } from '../base/format-table.ts';
-import { plainLine } from '../base/plain-line.ts';
+import { sanitizeLine } from '../base/sanitize-line.ts';
 import { requestOnce } from '../runtime/request.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
-import { formatWhole } from './shared/output.ts';
+import { formatJsonOrYaml } from './shared/output.ts';
 import { readManifestFiles } from './shared/read-manifest-files.ts';
 import { UsageError } from '../base/usage-error.ts';
 
@@ -52,8 +52,8 @@ export async function printPlan(connection: ClusterConnection, flags: PlanFlags)
     repository,
   });
   checkObjects(plan, flags);
-  for (const warning of plan.warnings) console.error(`Warning: ${plainLine(warning)}`);
-  process.stdout.write(flags.output === 'table' ? formatPlan(plan) : formatWhole(plan, flags.output));
+  for (const warning of plan.warnings) console.error(`Warning: ${sanitizeLine(warning)}`);
+  process.stdout.write(flags.output === 'table' ? formatPlan(plan) : formatJsonOrYaml(plan, flags.output));
   if (exceedsLevel(plan.level, flags.allow))
     process.exitCode = exitCodeOffset + planLevels.indexOf(plan.level);
 }

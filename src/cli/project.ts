@@ -9,10 +9,10 @@ import type { OutputFlags, WaitFlags } from './program/flags.ts';
 import { isWorthShowing, openProgressLine } from './shared/progress-line.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { printNote, type InputFlags } from './shared/forms/read-input.ts';
-import { Fields } from '../documents/fields.ts';
+import { MapFieldReader } from '../documents/fields.ts';
 import { readBody } from '../lxd/forms/lxd-form.ts';
 import { projectForm } from '../lxd/forms/project-form.ts';
-import { inDocument } from '../lxd/key-error.ts';
+import { withKeyErrorLocation } from '../lxd/key-error.ts';
 
 const namesShown = 5;
 
@@ -37,8 +37,8 @@ export async function createProject(
 ): Promise<void> {
   const annotations =
     input &&
-    inDocument(input, () =>
-      projectForm.translate(readBody(new Fields(input), projectForm), {}, { note: printNote }),
+    withKeyErrorLocation(input, () =>
+      projectForm.translate(readBody(new MapFieldReader(input), projectForm), {}, { note: printNote }),
     );
   await createObject(
     connection,

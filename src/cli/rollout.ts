@@ -7,10 +7,10 @@ import { hasRolloutFailed, rolloutSettings, summarizeRollout } from '../api/inst
 import { systemClock } from '../base/clock.ts';
 import { createDeadline, DeadlineError } from '../base/deadline.ts';
 import { formatTable } from '../base/format-table.ts';
-import { plainLines } from '../base/plain-line.ts';
+import { sanitizeLines } from '../base/sanitize-line.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
-import { formatWhole } from './shared/output.ts';
+import { formatJsonOrYaml } from './shared/output.ts';
 import type { WaitFlags } from './program/flags.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
@@ -34,7 +34,7 @@ export async function showStatus(
   let shown = '';
   const hasEnded = (seen: typeof summary): true | undefined => {
     summary = seen;
-    if (output === 'table' && seen.message !== shown) console.log(plainLines((shown = seen.message)));
+    if (output === 'table' && seen.message !== shown) console.log(sanitizeLines((shown = seen.message)));
     return seen.state !== 'Progressing' || !wait || undefined;
   };
   if (hasEnded(summary) === undefined) {
@@ -52,7 +52,7 @@ export async function showStatus(
       if (!(deadline.signal.reason instanceof DeadlineError)) throw error;
     });
   }
-  if (output !== 'table') process.stdout.write(formatWhole(summary, output));
+  if (output !== 'table') process.stdout.write(formatJsonOrYaml(summary, output));
   if (summary.state === 'Progressing' && wait)
     console.error(`muster: timed out after ${timeout}; the rollout continues`);
   process.exitCode = exitCodes[summary.state];
@@ -67,7 +67,7 @@ export async function showHistory(
   const { revisions = [] } = set.status ?? {};
   if (revision !== undefined) {
     process.stdout.write(
-      formatWhole(findRevision(set, revision).template, output === 'json' ? output : 'yaml'),
+      formatJsonOrYaml(findRevision(set, revision).template, output === 'json' ? output : 'yaml'),
     );
     return;
   }
@@ -80,7 +80,7 @@ export async function showHistory(
   ]);
   const titles = ['REVISION', 'HASH', 'CREATED', 'STATE', 'CHANGE-CAUSE'];
   process.stdout.write(
-    output === 'table' ? `${formatTable(titles, rows)}\n` : formatWhole(revisions, output),
+    output === 'table' ? `${formatTable(titles, rows)}\n` : formatJsonOrYaml(revisions, output),
   );
 }
 

@@ -4,9 +4,9 @@ import { instances, members, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { straysOf, type Stray } from '../api/healing/strays.ts';
-import { discardAnnotation, restoreAnnotation } from '../api/names.ts';
+import { discardStraysAnnotation, restoreAnnotation } from '../api/names.ts';
 import { formatKey, type ObjectName } from '../api/resource.ts';
-import { isHealedWith } from '../api/storage/trash-companions.ts';
+import { wasTrashedBySameHealing } from '../api/storage/trash-companions.ts';
 import { formatTable } from '../base/format-table.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
@@ -98,7 +98,7 @@ async function findItemToRestore(
   const { items } = await clusterApi.list(trashItems, {}, signal);
   const item = items.find(({ spec }) => spec.disk === stray.id && spec.member === stray.member);
   if (item === undefined || stray.reason === 'PlacedElsewhere' || isVolume(stray)) return item;
-  return items.some((other) => isHealedWith(item, other)) ? item : undefined;
+  return items.some((other) => wasTrashedBySameHealing(item, other)) ? item : undefined;
 }
 
 /** Deletes an unplaced instance that holds the stray's name. That is safe, because it has no data on any member yet. */
@@ -160,8 +160,8 @@ async function requestDiscard(
 ): Promise<void> {
   await retryOnConflict(async () => {
     const { metadata } = await getMember(clusterApi, name, signal);
-    const others = metadata.annotations?.[discardAnnotation]?.split(',') ?? [];
-    const annotations = { [discardAnnotation]: [...new Set([...others, id])].join(',') };
+    const others = metadata.annotations?.[discardStraysAnnotation]?.split(',') ?? [];
+    const annotations = { [discardStraysAnnotation]: [...new Set([...others, id])].join(',') };
     const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations } };
     await clusterApi.mergePatch(members, { name }, patch, {}, signal);
   });

@@ -5,28 +5,28 @@ import { humanizeBytes } from '../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../api/generated/operation.ts';
 import { operations, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
-import { identityOf, findByIdentity, relateRecord } from '../api/identity.ts';
+import { identityOf, findByIdentity, matchRecordedIdentity } from '../api/identity.ts';
 import { systemNamespace } from '../api/names.ts';
 import { buildBackupOperation } from '../api/operation.ts';
-import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
-import { isCompanion } from '../api/storage/trash-companions.ts';
+import { describeSnapshotSource, snapshotSources } from '../api/storage/snapshot-source.ts';
+import { wasTrashedTogether } from '../api/storage/trash-companions.ts';
 import {
   erasingReason,
   sortTrashOldestFirst,
   isStrayItem,
-  readUseMs,
+  readDiskLifetimeMs,
   swapGroupPrefix,
   readManifest,
 } from '../api/storage/trash.ts';
-import { plainLine } from '../base/plain-line.ts';
+import { sanitizeLine } from '../base/sanitize-line.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { Target } from '../operations/step.ts';
 import { waitFor } from '../runtime/wait-for.ts';
 import { requireNamespace } from './instance/shared/require-existing.ts';
-import { type OutputFlags, longestMs } from './program/flags.ts';
+import { type OutputFlags, maxTimeoutMs } from './program/flags.ts';
 import { confirm } from './shared/ask.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
-import { listPresent } from './shared/list-present.ts';
+import { listInstancesOrVolumes } from './shared/list-instances-or-volumes.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import { followOperation } from './shared/run-operation.ts';
 
@@ -53,7 +53,7 @@ const columns: readonly Column<TrashItem>[] = [
     title: 'SIZE',
     cell: ({ status }) => (status?.usedBytes === undefined ? '' : humanizeBytes(status.usedBytes)),
   },
-  { title: 'IN-USE', cell: (item) => formatAge(readUseMs(item) / 1_000) },
+  { title: 'IN-USE', cell: (item) => formatAge(readDiskLifetimeMs(item) / 1_000) },
 ];
 
 export async function listTrash(connection: ClusterConnection, { output }: OutputFlags): Promise<void> {
@@ -81,7 +81,7 @@ export async function restoreTrash(
     console.error(
       `Note: it has come back with its instance already; to undo that for the volume alone, name the item ${metadata.name}`,
     );
-    console.log(`${nameSource(spec.of)} restored`);
+    console.log(`${describeSnapshotSource(spec.of)} restored`);
     return;
   }
   const of = { kind: spec.of.kind, name: spec.of.name };
@@ -96,7 +96,7 @@ export async function restoreTrash(
   );
   if (existing !== undefined && overwrite !== true)
     throw new UsageError(
-      `${nameSource(target)} already exists; ${as === undefined ? 'pass --as NAME, or --overwrite to replace its disk' : 'pass another name to --as'}`,
+      `${describeSnapshotSource(target)} already exists; ${as === undefined ? 'pass --as NAME, or --overwrite to replace its disk' : 'pass another name to --as'}`,
     );
   const trashItem: OperationSpec['trashItem'] = {
     name: metadata.name,
@@ -118,8 +118,8 @@ export async function restoreTrash(
   });
   console.error(`restoring ${metadata.name}, which was erased at ${spec.erasedAt}`);
   const notes = await followOperation(connection, created, {});
-  if (notes !== '') console.error(`Note: ${plainLine(notes)}`);
-  console.log(`${nameSource(target)} restored`);
+  if (notes !== '') console.error(`Note: ${sanitizeLine(notes)}`);
+  console.log(`${describeSnapshotSource(target)} restored`);
 }
 
 /** An item overwrites its own instance, which may have been renamed since, and not another that has taken the name. */
@@ -129,16 +129,16 @@ async function findPresentName(
   { overwrite }: RestoreFlags,
 ): Promise<string> {
   const { of } = item.spec;
-  const present = await listPresent(connection, of);
+  const present = await listInstancesOrVolumes(connection, of);
   const { name } = findByIdentity(present, identityOf(readManifest(item).metadata))?.metadata ?? of;
-  if (name !== of.name) console.error(`Note: its ${nameSource(of)} is now called ${name}`);
+  if (name !== of.name) console.error(`Note: its ${describeSnapshotSource(of)} is now called ${name}`);
   return overwrite === true || present.some(({ metadata }) => metadata.name === of.name) ? name : of.name;
 }
 
 /** A script for release 0.4.0 overwrites the instance and then its volume, which must not swap the volume back. */
 async function isSwappedWithInstance(connection: ClusterConnection, item: TrashItem): Promise<boolean> {
   if (item.spec.group?.startsWith(swapGroupPrefix) !== true) return false;
-  return (await fetchItems(connection, connection.namespace)).some((root) => isCompanion(root, item));
+  return (await fetchItems(connection, connection.namespace)).some((root) => wasTrashedTogether(root, item));
 }
 
 export async function purgeTrash(
@@ -173,7 +173,7 @@ export async function purgeTrash(
       item,
       (seen) =>
         `${item.metadata.name} is ${isErasing(seen) ? 'still being erased' : 'erased once its member has answered'}`,
-      (seen) => (isErasing(seen) ? longestMs : undefined),
+      (seen) => (isErasing(seen) ? maxTimeoutMs : undefined),
     );
 }
 
@@ -195,17 +195,17 @@ async function chooseItem(
       instance === undefined
         ? ({ kind: 'StorageVolume', name: volume ?? '' } as const)
         : ({ kind: 'Instance', name: instance } as const);
-    const present = await listPresent(connection, wanted);
+    const present = await listInstancesOrVolumes(connection, wanted);
     const relate = (item: TrashItem) => {
       const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
-      return item.spec.of.kind === wanted.kind ? relateRecord(record, wanted.name, present) : undefined;
+      return item.spec.of.kind === wanted.kind ? matchRecordedIdentity(record, wanted.name, present) : undefined;
     };
     const item =
       own.find((one) => relate(one) === 'own') ??
       own.find((one) => relate(one) === 'namesake') ??
-      refuse(connection, `no disk of ${nameSource(wanted)}`);
+      refuse(connection, `no disk of ${describeSnapshotSource(wanted)}`);
     if (relate(item) === 'namesake')
-      console.error(`Note: ${item.metadata.name} is of an earlier ${nameSource(wanted)}`);
+      console.error(`Note: ${item.metadata.name} is of an earlier ${describeSnapshotSource(wanted)}`);
     return item;
   }
   const isNamed = ({ metadata }: TrashItem): boolean => metadata.name === word;

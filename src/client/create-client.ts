@@ -13,7 +13,7 @@ import type {
   Manifest,
   WatchOptions,
 } from './client.ts';
-import { follow, listObjects, type Followed } from './follow.ts';
+import { listAndWatch, listObjects, type ListWatchEvent } from './follow.ts';
 import { createTransport, requestJson } from './transport.ts';
 import { waitForCondition } from './wait-for.ts';
 
@@ -30,7 +30,7 @@ export function createClient(kubeConfig: KubeConfig = loadKubeConfig()): Client 
     resource: Resource<T>,
     options: WatchOptions = {},
   ): Observable<Change<T>> {
-    return follow(send, resource, scope(options, home)).pipe(filter((event) => event.type !== 'SYNCED'));
+    return listAndWatch(send, resource, scope(options, home)).pipe(filter((event) => event.type !== 'SYNCED'));
   }
 
   async function apply<T extends KubernetesObject>(
@@ -68,7 +68,7 @@ export function createClient(kubeConfig: KubeConfig = loadKubeConfig()): Client 
     },
     watch,
     informer: async (resource, options = {}) =>
-      startInformer(follow(send, resource, scope(options, home)), (name) =>
+      startInformer(listAndWatch(send, resource, scope(options, home)), (name) =>
         locate(resource, name, options.namespace ?? home),
       ),
     async waitFor(resource, given, condition, options = {}) {
@@ -115,7 +115,7 @@ function ignoreMissingObject(error: unknown): undefined {
 }
 
 function startInformer<T extends KubernetesObject>(
-  followed: Observable<Followed<T>>,
+  followed: Observable<ListWatchEvent<T>>,
   locate: (name: ObjectName | string) => ObjectName,
 ): Promise<Informer<T>> {
   const cache = new Map<string, T>();

@@ -7,7 +7,7 @@ import type { Change, ListOptions, WatchOptions } from './client.ts';
 import { requestJson, type Request, type Transport } from './transport.ts';
 
 /** `SYNCED` follows the objects of the first list. */
-export type Followed<T> = Change<T> | { readonly type: 'SYNCED' };
+export type ListWatchEvent<T> = Change<T> | { readonly type: 'SYNCED' };
 
 type WatchLine<T> =
   | Change<T>
@@ -33,11 +33,11 @@ export async function listObjects<T extends KubernetesObject>(
 }
 
 /** A failure of the first list is final, because it is usually a caller's mistake. Later ones are retried, except refusals. */
-export function follow<T extends KubernetesObject>(
+export function listAndWatch<T extends KubernetesObject>(
   send: Transport,
   resource: Resource<T>,
   options: WatchOptions,
-): Observable<Followed<T>> {
+): Observable<ListWatchEvent<T>> {
   return new Observable((subscriber) => {
     const stopped = new AbortController();
     const follower = new Follower(send, resource, options, (followed) => subscriber.next(followed));
@@ -50,7 +50,7 @@ class Follower<T extends KubernetesObject> {
   readonly #send: Transport;
   readonly #resource: Resource<T>;
   readonly #options: WatchOptions;
-  readonly #emit: (followed: Followed<T>) => void;
+  readonly #emit: (followed: ListWatchEvent<T>) => void;
   readonly #known = new Map<string, T>();
   /** The resourceVersion to resume from. Undefined when it has expired on the server. */
   #version: string | undefined;
@@ -59,7 +59,7 @@ class Follower<T extends KubernetesObject> {
     send: Transport,
     resource: Resource<T>,
     options: WatchOptions,
-    emit: (followed: Followed<T>) => void,
+    emit: (followed: ListWatchEvent<T>) => void,
   ) {
     this.#send = send;
     this.#resource = resource;

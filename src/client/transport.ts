@@ -1,6 +1,6 @@
 import { createConfiguration, HttpMethod, RequestContext, type KubeConfig } from '@kubernetes/client-node';
 import { apiError } from '../api/api-error.ts';
-import { refusalFrom, unreachable } from '../runtime/to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from '../runtime/to-api-error.ts';
 
 export interface Request {
   readonly method: 'DELETE' | 'GET' | 'PATCH';
@@ -37,12 +37,12 @@ export function createTransport(kubeConfig: KubeConfig): Transport {
     const fail = (cause: unknown): never => {
       throw deadline.aborted
         ? apiError('Timeout', `${doing}: no response in ${timeoutMs} ms`)
-        : unreachable(`${doing}: no connection`, cause);
+        : unreachableError(`${doing}: no connection`, cause);
     };
     try {
       const response = await httpApi.send(context).toPromise().catch(fail);
       if (response.httpStatusCode >= 300)
-        throw refusalFrom(response.httpStatusCode, await response.body.text().catch(fail), doing);
+        throw apiErrorFromResponse(response.httpStatusCode, await response.body.text().catch(fail), doing);
       try {
         yield* (response.body.stream() as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(
           new TextDecoderStream(),

@@ -7,7 +7,7 @@ import type { RoleSource } from './membership/assigned-roles.ts';
 import type { Membership, Peer } from './membership/membership.ts';
 import type { LeaderReports } from './peer/leader-reports.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
-import type { KeptPrefixes } from './space/space-rules.ts';
+import type { LowSpaceWritablePrefixes } from './space/space-rules.ts';
 import type { CompactionLimits } from './store/leading/compactor.ts';
 import type { StoreReader } from './store/store.ts';
 import type { WritableStore } from './store/writable-store.ts';
@@ -25,7 +25,7 @@ export interface ConsensusOptions {
   readonly helperPath: string;
   readonly timing?: ConsensusTiming;
   /** Keys that stay writable as long as possible when disks fill. Membership keys always do. */
-  readonly keptPrefixes?: KeptPrefixes;
+  readonly keptPrefixes?: LowSpaceWritablePrefixes;
   /** Returns a member's database role according to this member's copy of the store. Only a voter's node knows its own. */
   readonly readRole?: (store: StoreReader, member: string) => string | undefined;
   readonly assignedRoles?: RoleSource;
@@ -54,7 +54,7 @@ export interface Consensus {
   /** Receives each connection to the member's port that is not Raft or peer traffic. */
   onApiConnection(serve: MemberListenerRoutes['api']): void;
   /** Listens on an additional address. Rejects if that fails. */
-  listen(at: HostPort): Promise<NextHandler>;
+  listen(at: HostPort): Promise<ReplacementListener>;
   /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
   /** PID of the database helper while it runs; for tests that kill it. */
@@ -71,7 +71,7 @@ export interface Consensus {
 export type DiskView = Pick<DiskGauge, 'report' | 'subscribe'>;
 
 /** A new listener that may replace the member's current one. */
-export interface NextHandler {
+export interface ReplacementListener {
   /** Makes this the only listener, and closes the previous one. */
   keep(): Promise<void>;
   close(): Promise<void>;

@@ -2,13 +2,13 @@ import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Consensus, ConsensusOptions, NextHandler } from './consensus.ts';
+import type { Consensus, ConsensusOptions, ReplacementListener } from './consensus.ts';
 import { ConsensusError } from './consensus-error.ts';
 import { defaultLatencyMs, startEngine, type Engine } from './engine/engine.ts';
 import { startLink, type Link } from './link/link.ts';
 import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
-import { Departures } from './membership/departures.ts';
+import { AnnouncedShutdowns } from './membership/departures.ts';
 import { RaftHandover } from './membership/raft-handover.ts';
 import type { Membership, PeerDirectory } from './membership/membership.ts';
 import { mirrorPeers, readPeersFile } from './membership/peers-file.ts';
@@ -18,7 +18,7 @@ import { StoredPeerDirectory } from './membership/stored-peer-directory.ts';
 import { LeaderReports } from './peer/leader-reports.ts';
 import type { PeerServer } from './peer/peer-server.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
-import { gaugeOwnDisk } from './space/own-disk.ts';
+import { createDatabaseDiskGauge } from './space/own-disk.ts';
 import { SpaceGuard } from './space/space-guard.ts';
 import { TargetHolder, createLeadershipView } from './store/commit-target.ts';
 import { defaultCompactionLimits, type CompactionLimits } from './store/leading/compactor.ts';
@@ -30,7 +30,7 @@ import type { StoreStatistics } from './store/store.ts';
 import type { WritableStore } from './store/writable-store.ts';
 import { StoreCounters } from './store/store-counters.ts';
 import { createTransactionIds } from './store/transaction-ids.ts';
-import { wireRoles, type Roles } from './wire-roles.ts';
+import { createLeaderAndFollowerRoles, type Roles } from './create-leader-and-follower-roles.ts';
 
 const databaseName = 'dqlite';
 const reserveName = 'reserve';
@@ -59,7 +59,7 @@ class MemberConsensus implements Consensus {
   readonly #state: StoreState;
   readonly #targets: TargetHolder;
   readonly #counters = new StoreCounters();
-  readonly #departures: Departures;
+  readonly #departures: AnnouncedShutdowns;
   readonly #closers: (() => Promise<void> | void)[] = [];
   #running: Running | undefined;
   #link: Link | undefined;
@@ -69,7 +69,7 @@ class MemberConsensus implements Consensus {
   constructor(options: ConsensusOptions) {
     const { clock, dataDir, helperPath, timing, logger } = options;
     this.#options = options;
-    this.disk = gaugeOwnDisk({
+    this.disk = createDatabaseDiskGauge({
       databaseDir: join(dataDir, databaseName),
       reserveFile: join(dataDir, reserveName),
       helperPath,
@@ -77,7 +77,7 @@ class MemberConsensus implements Consensus {
       logger,
     });
     this.#state = new StoreState(() => clock.monotonicMs());
-    this.#departures = new Departures(clock);
+    this.#departures = new AnnouncedShutdowns(clock);
     const targets = new TargetHolder(clock);
     this.#targets = targets;
     this.reports = new LeaderReports(targets, options.self.name);
@@ -136,7 +136,7 @@ class MemberConsensus implements Consensus {
 
     const mirror = mirrorPeers(peersPath, peers, logger);
     this.#onClose(mirror.close);
-    const parts = wireRoles(this.#options, {
+    const parts = createLeaderAndFollowerRoles(this.#options, {
       engine,
       peers,
       store: this.store,
@@ -223,7 +223,7 @@ class MemberConsensus implements Consensus {
     return engine;
   }
 
-  async listen(at: HostPort): Promise<NextHandler> {
+  async listen(at: HostPort): Promise<ReplacementListener> {
     const next = await startLink(at, this.#routes, this.#options.clock);
     return {
       keep: async () => {

@@ -1,6 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
 import { images, networkForwards, networks, networkZones, storagePools } from '../api/generated/resources.ts';
-import { basisOf, withEntries, type MemberReport, type Reported } from '../api/member-report.ts';
+import { hashReportInputs, withMemberStatusEntries, type MemberReport, type ObjectWithMemberReports } from '../api/member-report.ts';
 import { agentComponent } from '../api/names.ts';
 import { formatKey, type ObjectName, type Resource } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -19,7 +19,7 @@ interface Batch {
   lastArrivalMs: number;
 }
 
-const resources: readonly Resource<Reported>[] = [
+const resources: readonly Resource<ObjectWithMemberReports>[] = [
   images,
   networkForwards,
   networks,
@@ -79,16 +79,16 @@ export function createReportAssembler(
 /** Writes the reports that are still current, and returns them. */
 async function write(
   { clusterApi }: AssemblerDeps,
-  resource: Resource<Reported>,
+  resource: Resource<ObjectWithMemberReports>,
   place: ObjectName,
   { reports }: Batch,
   signal: AbortSignal,
 ): Promise<ReadonlySet<MemberReport>> {
   for (let attempt = 1; ; attempt += 1) {
     const stored = await clusterApi.get(resource, place, signal);
-    const current = [...reports].filter(([member, { basis }]) => stored && basis === basisOf(stored, member));
+    const current = [...reports].filter(([member, { basis }]) => stored && basis === hashReportInputs(stored, member));
     if (stored === undefined || current.length === 0) return new Set();
-    const draft = withEntries(stored, new Map(current.map(([member, { entry }]) => [member, entry])));
+    const draft = withMemberStatusEntries(stored, new Map(current.map(([member, { entry }]) => [member, entry])));
     try {
       await commit(clusterApi, { resource, stored, draft, fieldManager: agentComponent }, signal);
       return new Set(current.map(([, report]) => report));

@@ -6,7 +6,7 @@ import { backupRestores } from '../api/generated/resources.ts';
 import type { Condition } from '../api/meta.ts';
 import { restoreFinalizer } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
-import { earliestNow } from '../base/clock.ts';
+import { nowLowerBound } from '../base/clock.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../reconcilers/finalizers.ts';
 import { settled, type Step } from '../reconcilers/step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -24,7 +24,7 @@ export function createBackupRestoreController(
 ): Controller {
   const { clock } = tools;
   const isExpired = (restore: BackupRestore): boolean =>
-    earliestNow(clock) >= findExpiryMs(restore, findResult(restore)?.lastTransitionTime);
+    nowLowerBound(clock) >= findExpiryMs(restore, findResult(restore)?.lastTransitionTime);
   const finalizer: Step<BackupRestore, unknown> = {
     run(draft) {
       if (!isDeleting(draft.metadata)) addFinalizer(draft.metadata, restoreFinalizer);

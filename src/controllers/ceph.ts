@@ -12,19 +12,19 @@ import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api
 import type { Clock } from '../base/clock.ts';
 import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';
-import { healthy, ready, redundant } from '../reconcilers/ceph/health.ts';
-import { ending, keys, viewUse, type EndingDeps, type KeysDeps } from '../reconcilers/ceph/life.ts';
-import { monitors } from '../reconcilers/ceph/monitors.ts';
-import { restarts } from '../reconcilers/ceph/restarts.ts';
-import { inUse, protection } from '../reconcilers/in-use.ts';
+import { healthyConditionStep, readyConditionStep, redundantConditionStep } from '../reconcilers/ceph/health.ts';
+import { teardownStep, createCephKeysStep, listDeletionBlockers, type TeardownDeps, type CephKeysDeps } from '../reconcilers/ceph/life.ts';
+import { chooseMonitorsStep } from '../reconcilers/ceph/monitors.ts';
+import { rollingRestartStep } from '../reconcilers/ceph/restarts.ts';
+import { inUse, inUseProtectionStep } from '../reconcilers/in-use.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import { resetPool } from './storage-pool.ts';
-import { onAvailability, onChange } from './views/wakers.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange } from './views/wakers.ts';
 
 /** The polling interval that detects monitors which have been out of the quorum for too long. */
 const lookEveryMs = 30_000;
@@ -40,24 +40,24 @@ export function createCephClusterController(
   const resetPools = async (signal: AbortSignal): Promise<void> => {
     for (const pool of storagePools.list().filter(usesManagedCeph)) await resetPool(clusterApi, pool, signal);
   };
-  const deps = { ...view, ...viewUse(view), ...reconcileKeys(clusterApi), resetPools };
-  const running = [keys, monitors, restarts, inUse, redundant, healthy];
-  return createController<CephCluster, CephDeps & EndingDeps & KeysDeps>(
+  const deps = { ...view, ...listDeletionBlockers(view), ...reconcileKeys(clusterApi), resetPools };
+  const running = [createCephKeysStep, chooseMonitorsStep, rollingRestartStep, inUse, redundantConditionStep, healthyConditionStep];
+  return createController<CephCluster, CephDeps & TeardownDeps & CephKeysDeps>(
     {
       resource: cephClusters,
       informer,
-      metadataSteps: [protection],
-      statusSteps: [...running, ready],
+      metadataSteps: [inUseProtectionStep],
+      statusSteps: [...running, readyConditionStep],
       // A CephCluster that is being deleted keeps working for its remaining users.
-      deletionSteps: [ending, ...running],
+      deletionSteps: [teardownStep, ...running],
       depsFor: () => deps,
       alsoOn: [
         ...onMembers(informers, informer, clock),
-        onChange(informers.cephDisks, informer, clock),
-        onChange(informers.clusters, informer, clock, {
+        enqueueOnChange(informers.cephDisks, informer, clock),
+        enqueueOnChange(informers.clusters, informer, clock, {
           when: ({ before, after }) => findShutdown(before)?.request !== findShutdown(after)?.request,
         }),
-        onChange(storagePools, informer, clock, { when: isOtherSpec }),
+        enqueueOnChange(storagePools, informer, clock, { when: hasSpecChanged }),
         periodicKeys(() => informer.list().map(keyOf), lookEveryMs, clock),
       ],
     },
@@ -77,7 +77,7 @@ export function createCephDiskController(informers: ControllerInformers, tools: 
       statusSteps: [diskReady],
       deletionSteps: [diskReady],
       depsFor: () => deps,
-      alsoOn: [...onMembers(informers, informer, clock), onChange(informers.cephClusters, informer, clock)],
+      alsoOn: [...onMembers(informers, informer, clock), enqueueOnChange(informers.cephClusters, informer, clock)],
     },
     tools,
   );
@@ -100,14 +100,14 @@ function onMembers<T extends KubernetesObject>(
   clock: Clock,
 ): readonly KeyStream[] {
   return [
-    onAvailability(informers, targets, clock),
-    onChange(informers.members, targets, clock, {
+    enqueueOnMemberAvailability(informers, targets, clock),
+    enqueueOnChange(informers.members, targets, clock, {
       when: ({ before, after }) => !isDeepStrictEqual(before?.status?.ceph, after?.status?.ceph),
     }),
   ];
 }
 
-function reconcileKeys(clusterApi: ClusterApi): KeysDeps {
+function reconcileKeys(clusterApi: ClusterApi): CephKeysDeps {
   const metadata = { namespace: systemNamespace, name: cephKeysSecret };
   return {
     async makeKeys(signal) {

@@ -2,10 +2,10 @@ import { memberSettings } from '../api/defaults.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
 import { clusterGroups as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { onChange, onReference } from './views/wakers.ts';
+import { enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 export function createClusterGroupController(world: World, tools: ControllerTools): Controller {
@@ -32,14 +32,14 @@ export function createClusterGroupController(world: World, tools: ControllerTool
     {
       resource,
       informer: clusterGroups,
-      metadataSteps: [protection],
+      metadataSteps: [inUseProtectionStep],
       statusSteps: [inUse],
       deletionSteps: [inUse],
       depsFor,
       alsoOn: [
-        onReference(world, resource, clock),
-        onChange(restrictions, clusterGroups, clock, { when: isOtherSpec }),
-        onChange(members, clusterGroups, clock, {
+        enqueueReferencedObjects(world, resource, clock),
+        enqueueOnChange(restrictions, clusterGroups, clock, { when: hasSpecChanged }),
+        enqueueOnChange(members, clusterGroups, clock, {
           when: ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,
         }),
       ],

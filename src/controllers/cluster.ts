@@ -2,24 +2,24 @@ import type { Cluster } from '../api/generated/cluster.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import { clusters as resource } from '../api/generated/resources.ts';
-import { listGivenEndpoints } from '../api/network/encryption.ts';
+import { listConfiguredTunnelEndpoints } from '../api/network/encryption.ts';
 import { keyOf } from '../api/resource.ts';
-import { earliestNow } from '../base/clock.ts';
+import { nowLowerBound } from '../base/clock.ts';
 import {
   caRotation,
-  type AuthorityControl,
+  type CaRotationControl,
   type CaRotationDeps,
 } from '../reconcilers/cluster/ca-rotation.ts';
-import { certificates, type CertificatesDeps } from '../reconcilers/cluster/certificates.ts';
+import { certificateExpiryStep, type CertificatesDeps } from '../reconcilers/cluster/certificates.ts';
 import { featureLevelStep, type FeatureLevelDeps } from '../reconcilers/cluster/feature-level.ts';
-import { membership, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
+import { membershipStatusStep, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
 import { wireGuardPeers, type WireGuardPeersDeps } from '../reconcilers/network/encryption.ts';
-import { differsIn } from '../runtime/what-changed.ts';
+import { createChangePredicate } from '../runtime/what-changed.ts';
 import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { isOtherHost } from './views/bookkeeping.ts';
-import { silentMs, type DatabaseControl } from './views/database-view.ts';
-import { onChange } from './views/wakers.ts';
+import { isRelevantMemberChange } from './views/bookkeeping.ts';
+import { memberSilenceThresholdMs, type DatabaseControl } from './views/database-view.ts';
+import { enqueueOnChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps & WireGuardPeersDeps;
@@ -27,13 +27,13 @@ type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & Member
 const compareEveryMs = 1_000;
 const lookEveryMs = 30_000;
 
-const isOtherPeer = differsIn(({ spec, status }: Member) => [
+const isOtherPeer = createChangePredicate(({ spec, status }: Member) => [
   spec.address,
   spec.roles,
   status?.address,
   status?.wireGuardKey,
 ]);
-const isOtherEndpoint = differsIn((network: Network) => listGivenEndpoints([network]));
+const isOtherEndpoint = createChangePredicate((network: Network) => listConfiguredTunnelEndpoints([network]));
 
 export function createClusterController(
   { informers, database }: World,
@@ -43,20 +43,20 @@ export function createClusterController(
     leaderLevel,
     departures,
   }: Pick<ClusterDeps, 'clusterId' | 'leaderLevel'> &
-    Pick<DatabaseControl, 'departures'> & { readonly authority: AuthorityControl },
+    Pick<DatabaseControl, 'departures'> & { readonly authority: CaRotationControl },
   tools: ControllerTools,
 ): Controller {
   const { clusters, members, networks } = informers;
   const deps: ClusterDeps = {
     clusterId,
     leaderLevel,
-    leadingSinceMs: earliestNow(tools.clock),
+    leadingSinceMs: nowLowerBound(tools.clock),
     isHeard(member) {
       const { isHeard, ms } = database.silenceOf(member);
-      return isHeard && ms < silentMs && !departures.names.has(member);
+      return isHeard && ms < memberSilenceThresholdMs && !departures.names.has(member);
     },
     announce: (cluster, message) => tools.events.record(cluster, 'Normal', 'FeatureLevelRaised', message),
-    nowMs: () => earliestNow(tools.clock),
+    nowMs: () => nowLowerBound(tools.clock),
     exchange: () => authority.exchange(),
     memberNames: () => authority.memberNames(),
     advanceRotation: (from, move, signal) => authority.advanceRotation(from, move, signal),
@@ -80,13 +80,13 @@ export function createClusterController(
     {
       resource,
       informer: clusters,
-      statusSteps: [wireGuardPeers, membership, featureLevelStep, caRotation, certificates],
-      deletionSteps: [membership],
+      statusSteps: [wireGuardPeers, membershipStatusStep, featureLevelStep, caRotation, certificateExpiryStep],
+      deletionSteps: [membershipStatusStep],
       depsFor: () => deps,
       alsoOn: [
-        onChange(members, clusters, tools.clock, { when: isOtherHost }),
-        onChange(members, clusters, tools.clock, { when: isOtherPeer }),
-        onChange(networks, clusters, tools.clock, { when: isOtherEndpoint }),
+        enqueueOnChange(members, clusters, tools.clock, { when: isRelevantMemberChange }),
+        enqueueOnChange(members, clusters, tools.clock, { when: isOtherPeer }),
+        enqueueOnChange(networks, clusters, tools.clock, { when: isOtherEndpoint }),
         notifiedKeys(authority, () => clusters.list().map(keyOf)),
         periodicKeys(() => clusters.list().filter(isOutdated).map(keyOf), compareEveryMs, tools.clock),
         periodicKeys(() => clusters.list().map(keyOf), lookEveryMs, tools.clock),

@@ -12,7 +12,7 @@ import type { Step } from '../reconcilers/step.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { gatherKeys } from '../runtime/gather-keys.ts';
+import { debouncedOwnKeys } from '../runtime/debounced-own-keys.ts';
 import { mergeKeys, ownKeys, type KeyStream } from '../runtime/key-stream.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import {
@@ -92,7 +92,7 @@ export function createController<T extends Reconcilable, Deps>(
     handle: (key, signal) => reconcile(kind, { ...tools, conditionEvents, ownWrites }, key, signal),
   });
   const keys = mergeKeys(
-    kind.isWrittenInBulk === true ? gatherKeys(informer, clock) : ownKeys(informer),
+    kind.isWrittenInBulk === true ? debouncedOwnKeys(informer, clock) : ownKeys(informer),
     ...alsoOn,
   );
   return createQueueController(name, queue, keys, () => conditionEvents.close());

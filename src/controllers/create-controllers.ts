@@ -9,7 +9,7 @@ import type { Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { createEventRecorder, eventDelayMs } from '../runtime/record-event.ts';
 import type { WorkQueueCounts } from '../runtime/work-queue.ts';
-import type { AuthorityControl } from '../reconcilers/cluster/ca-rotation.ts';
+import type { CaRotationControl } from '../reconcilers/cluster/ca-rotation.ts';
 import { createBackupRestoreController } from './backup-restore.ts';
 import { createCephClusterController, createCephDiskController } from './ceph.ts';
 import { createClaimController } from './claims.ts';
@@ -47,7 +47,7 @@ import { createSnapshotScheduleController, withProfileSchedules } from './snapsh
 import { createStoragePoolController } from './storage-pool.ts';
 import { createStorageVolumeController } from './storage-volume.ts';
 import { createReplicatorController } from './transfer/replicator.ts';
-import type { Clusters } from './transfer/side.ts';
+import type { TransferClients } from './transfer/side.ts';
 import { createTransferController } from './transfer/transfer.ts';
 import { createTrashController } from './trash.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';
@@ -64,7 +64,7 @@ export interface ControllersDeps {
   readonly clusterApi: ClusterApi;
   /** The caller starts the informers. */
   readonly informers: ControllerInformers;
-  readonly clusters: Clusters;
+  readonly clusters: TransferClients;
   readonly connectAsRequester: OperationTools['connectAsRequester'];
   readonly database: DatabaseControl;
   /** Ensures that a join token exists for this name, and returns its Secret. */
@@ -74,7 +74,7 @@ export interface ControllersDeps {
   /** The API server's CEL compiler, for the placement program. */
   readonly compileExpression: CompileExpression;
   readonly clusterId: string;
-  readonly authority: AuthorityControl;
+  readonly authority: CaRotationControl;
   readonly runHook: RunHook;
   readonly ovnSigner: OvnSigner;
   /** The member that runs the controllers. */

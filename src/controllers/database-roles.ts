@@ -8,7 +8,7 @@ import type { RoleHolder } from '../reconcilers/member/role-view.ts';
 import { nextRoleChange, type RoleChange } from '../reconcilers/member/roles.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from './controller.ts';
-import { silentMs, type DatabaseControl, type DatabaseNode } from './views/database-view.ts';
+import { memberSilenceThresholdMs, type DatabaseControl, type DatabaseNode } from './views/database-view.ts';
 import type { World } from './views/world.ts';
 
 const key = 'roles';
@@ -54,7 +54,7 @@ export function createRoleController(
 
   function isPassedOver(name: string): boolean {
     // Skip a silent member: a call to it would block all other role changes until it times out.
-    if (world.database.silenceOf(name).ms > silentMs) return true;
+    if (world.database.silenceOf(name).ms > memberSilenceThresholdMs) return true;
     return (passedOver.get(name) ?? -Infinity) > clock.monotonicMs();
   }
 

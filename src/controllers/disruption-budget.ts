@@ -1,9 +1,9 @@
 import { disruptionBudgets as resource } from '../api/generated/resources.ts';
 import { selects } from '../api/label-selector.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
-import { allowance } from '../reconcilers/disruptionbudget/allowance.ts';
+import { allowedDisruptionsStep } from '../reconcilers/disruptionbudget/allowance.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
-import { bothSides } from '../runtime/what-changed.ts';
+import { oldAndNewObjects } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
@@ -17,7 +17,7 @@ export function createDisruptionBudgetController(
     {
       resource,
       informer: informers.disruptionBudgets,
-      statusSteps: [allowance],
+      statusSteps: [allowedDisruptionsStep],
       depsFor: () => ({ instancesIn: indexes.instancesByNamespace.of }),
       alsoOn: [
         relatedKeys(
@@ -27,7 +27,7 @@ export function createDisruptionBudgetController(
             indexes.budgetsByNamespace
               .of(parseKey(change.key).namespace ?? '')
               .filter(({ spec }) =>
-                bothSides(change).some(({ metadata }) => selects(spec.selector, metadata.labels ?? {})),
+                oldAndNewObjects(change).some(({ metadata }) => selects(spec.selector, metadata.labels ?? {})),
               )
               .map(keyOf),
           { quietMs, clock: tools.clock },

@@ -1,7 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { hasEnded } from '../api/instance/should-run.ts';
+import { hasEphemeralInstanceEnded } from '../api/instance/should-run.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
@@ -37,5 +37,5 @@ export function createEphemeralInstancesController(
 }
 
 function isDue(instance: Instance | undefined): instance is Instance {
-  return instance !== undefined && hasEnded(instance) && !isDeleting(instance.metadata);
+  return instance !== undefined && hasEphemeralInstanceEnded(instance) && !isDeleting(instance.metadata);
 }

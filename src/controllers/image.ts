@@ -4,20 +4,20 @@ import { images as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
-import { earliestNow } from '../base/clock.ts';
-import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
+import { nowLowerBound } from '../base/clock.ts';
+import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
 import { expiry, hasExpired, type ExpiryDeps } from '../reconcilers/image/expiry.ts';
-import { importer, type ImporterDeps } from '../reconcilers/image/importer.ts';
+import { chooseImportMemberStep, type ImporterDeps } from '../reconcilers/image/importer.ts';
 import { ready } from '../reconcilers/image/ready.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/image/replicas.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { partHolders } from './views/part-holders.ts';
-import { onAvailability, onChange, onReference } from './views/wakers.ts';
+import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type ImageDeps = DepartedPartsDeps & ExpiryDeps & ImporterDeps & InUseDeps & ReplicasDeps;
+type ImageDeps = PruneRemovedMembersDeps & ExpiryDeps & ImporterDeps & InUseDeps & ReplicasDeps;
 
 const expiryLookEveryMs = 60_000;
 
@@ -26,7 +26,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
   const { images, clusters, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
   const cacheExpiryDays = (): number => world.settings().imagesCacheExpiryDays;
-  const isExpired = (image: Image): boolean => hasExpired(image, earliestNow(clock), cacheExpiryDays());
+  const isExpired = (image: Image): boolean => hasExpired(image, nowLowerBound(clock), cacheExpiryDays());
   const listAwaiting = (image: Image): readonly (Snapshot | StorageVolume)[] => [
     ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
     ...snapshots.list().filter((snapshot) => findAwaitedBySnapshot(snapshot) === keyOf(image)),
@@ -38,7 +38,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
       const { member, takenAt } = snapshots.get(formatKey({ namespace, name }))?.status ?? {};
       return takenAt === undefined ? undefined : member;
     },
-    nowMs: () => earliestNow(clock),
+    nowMs: () => nowLowerBound(clock),
     cacheExpiryDays,
     isAwaited: () => listAwaiting(image).length > 0,
     remove: ({ metadata }, signal) =>
@@ -51,20 +51,20 @@ export function createImageController(world: World, tools: ControllerTools): Con
         status?.member === undefined ? [] : [status.member],
       ),
     listUsers: () => references.listUsingInstances(resource, image.metadata),
-    listHolders: () => partHolders(image.status?.members, listOnlineMembers()),
+    listHolders: () => listMembersPendingCleanup(image.status?.members, listOnlineMembers()),
   });
   return createController<Image, ImageDeps>(
     {
       resource,
       informer: images,
-      metadataSteps: [protection],
-      statusSteps: [departedParts, inUse, expiry, importer, ready, replicas],
-      deletionSteps: [departedParts, inUse],
+      metadataSteps: [inUseProtectionStep],
+      statusSteps: [pruneRemovedMembersStep, inUse, expiry, chooseImportMemberStep, ready, replicas],
+      deletionSteps: [pruneRemovedMembersStep, inUse],
       depsFor,
       alsoOn: [
-        onAvailability(informers, images, clock),
-        onChange(clusters, images, clock),
-        onChange(snapshots, images, clock, {
+        enqueueOnMemberAvailability(informers, images, clock),
+        enqueueOnChange(clusters, images, clock),
+        enqueueOnChange(snapshots, images, clock, {
           when: ({ before, after }) => before?.status?.takenAt !== after?.status?.takenAt,
           concerns: ({ metadata, spec }, { key }) =>
             spec.source.snapshot !== undefined &&
@@ -75,7 +75,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
           [findAwaitedBySnapshot(after)].filter((key) => key !== undefined),
         ),
         periodicKeys(() => images.list().filter(isExpired).map(keyOf), expiryLookEveryMs, clock),
-        onReference(world, resource, clock),
+        enqueueReferencedObjects(world, resource, clock),
       ],
     },
     tools,

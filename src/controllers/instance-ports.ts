@@ -7,15 +7,15 @@ import { expandInstance } from '../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { admitsNamespace, spansMembers } from '../api/network/network.ts';
 import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
-import { hasLeftItsAddresses, listDesiredPorts } from '../reconcilers/network/desired-ports.ts';
+import { hasReleasedAddresses, listDesiredPorts } from '../reconcilers/network/desired-ports.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import { isInSameNamespace, isReferenceChange, onChange } from './views/wakers.ts';
+import { isInSameNamespace, isReferenceChange, enqueueOnChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
@@ -33,11 +33,11 @@ export function createInstancePortsController(
     ownKeys(instances, concernsPorts),
     relatedKeys(networkPorts, (change) => {
       const port = change.after ?? change.before;
-      return port !== undefined && isOtherSpec(change) ? [keyInNamespaceOf(port, port.spec.instance)] : [];
+      return port !== undefined && hasSpecChanged(change) ? [keyInNamespaceOf(port, port.spec.instance)] : [];
     }),
-    onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
+    enqueueOnChange(profiles, instances, clock, { when: hasSpecChanged, concerns: isInSameNamespace }),
     relatedKeys(networks, (change) =>
-      isOtherSpec(change) && [change.before, change.after].some((one) => one && spansMembers(one))
+      hasSpecChanged(change) && [change.before, change.after].some((one) => one && spansMembers(one))
         ? [
             ...references.instancesOf(networkResource, { name: change.key }).map(keyOf),
             // Instances whose profile is missing no longer refer to the network, but still have ports on it.
@@ -65,7 +65,7 @@ export function createInstancePortsController(
 function concernsPorts(change: InformerChange<Instance>): boolean {
   const [before, after] = [change.before, change.after].map((one) => [
     one?.metadata.labels,
-    one !== undefined && hasLeftItsAddresses(one),
+    one !== undefined && hasReleasedAddresses(one),
   ]);
   return isReferenceChange(change) || !isDeepStrictEqual(before, after);
 }

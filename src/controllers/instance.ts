@@ -11,27 +11,27 @@ import { formatKey, keyInNamespaceOf, keyOf, parseKey } from '../api/resource.ts
 import type { Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
-import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
+import { deletionStatusStep, findStatusDeferralMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
 import { networksOf, poolsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { move, retryMove } from '../reconcilers/instance/move.ts';
-import { takeOver, type RenameTargetDeps } from '../reconcilers/instance/rename.ts';
+import { placeRenameTargetStep, type RenameTargetDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
-import { unpin } from '../reconcilers/instance/unpin.ts';
+import { unpinFromRemovedMemberStep } from '../reconcilers/instance/unpin.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
 import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
-import { findProblem, resolved, type Lookup, type ResolvedDeps } from '../reconcilers/instance/resolved.ts';
-import { withMove } from '../reconcilers/move/describe.ts';
+import { findReferenceProblem, resolveReferencesStep, type Lookup, type ResolveReferencesDeps } from '../reconcilers/instance/resolved.ts';
+import { withMoveProgress } from '../reconcilers/move/describe.ts';
 import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { burstKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { affectsDependents, isOtherSpec } from '../runtime/what-changed.ts';
+import { debouncedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { affectsDependents, hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { listCarriedVolumes } from './views/carried-volumes.ts';
-import { onCapacity } from './views/on-capacity.ts';
+import { listVolumesCopiedOnMove } from './views/carried-volumes.ts';
+import { enqueueOnCapacityChange } from './views/enqueue-on-capacity-change.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
-import { isInSameNamespace, onAvailability, onChange, onUnblocked, quietMs } from './views/wakers.ts';
+import { isInSameNamespace, enqueueOnMemberAvailability, enqueueOnChange, enqueueWhenUnblocked, debounceMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
@@ -40,7 +40,7 @@ export type InstanceDeps = DeletionDeps &
   FinalizerDeps &
   MoveDeps &
   PlacementDeps &
-  ResolvedDeps &
+  ResolveReferencesDeps &
   RenameTargetDeps;
 
 export function createInstanceController(world: World, tools: ControllerTools): Controller {
@@ -53,39 +53,39 @@ export function createInstanceController(world: World, tools: ControllerTools): 
       resource,
       informer: instances,
       isWrittenInBulk: true,
-      metadataSteps: [finalizer, unpin],
-      statusSteps: [move, resolved, takeOver, withMove(placement), retryMove],
-      deletionSteps: [deletion],
-      putOffStatusMs: ({ metadata }) => findQuietMs(metadata, clock.now()),
+      metadataSteps: [finalizer, unpinFromRemovedMemberStep],
+      statusSteps: [move, resolveReferencesStep, placeRenameTargetStep, withMoveProgress(placement), retryMove],
+      deletionSteps: [deletionStatusStep],
+      putOffStatusMs: ({ metadata }) => findStatusDeferralMs(metadata, clock.now()),
       depsFor: (stored) => buildInstanceDeps(stored, world, clock),
       summarize: (stored, draft, unsettled) =>
         summarizeUnplaced(stored, draft, unsettled) ??
         summarizeUnknown(stored, (name) => informers.members.get(name)),
       undo: assumed.forget,
       alsoOn: [
-        onAvailability(
+        enqueueOnMemberAvailability(
           informers,
           instances,
           clock,
           (instance, { key }) => mayGoOn(instance) || isBoundTo(instance, key),
         ),
-        onChange(informers.members, instances, clock, {
-          when: (change) => change.after?.spec.evacuated === true && isOtherSpec(change),
+        enqueueOnChange(informers.members, instances, clock, {
+          when: (change) => change.after?.spec.evacuated === true && hasSpecChanged(change),
           concerns: ({ status }, { key }) => status?.move?.live === true && status.member === key,
         }),
-        onChange(informers.members, instances, clock, {
+        enqueueOnChange(informers.members, instances, clock, {
           when: ({ before, after }) => straysOf(after ?? {}).length < straysOf(before ?? {}).length,
           concerns: (instance) => findDesiredMember(instance) !== undefined,
         }),
-        onChange(images, instances, clock, {
+        enqueueOnChange(images, instances, clock, {
           when: affectsDependents,
           // A placed instance is not affected by the image's spread to more members.
           concerns: (instance, change) =>
-            (isUnsettled(instance) || isOtherSpec(change)) &&
+            (isUnsettled(instance) || hasSpecChanged(change)) &&
             change.key === keyInNamespaceOf(instance, instance.spec.image ?? ''),
         }),
-        onChange(profiles, instances, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
-        onChange(informers.acls, instances, clock, {
+        enqueueOnChange(profiles, instances, clock, { when: hasSpecChanged, concerns: isInSameNamespace }),
+        enqueueOnChange(informers.acls, instances, clock, {
           when: ({ before, after }) => before === undefined || after === undefined,
           concerns: (instance, change) =>
             isInSameNamespace(instance, change) &&
@@ -93,23 +93,23 @@ export function createInstanceController(world: World, tools: ControllerTools): 
               nic?.acls?.includes(parseKey(change.key).name),
             ),
         }),
-        onUnblocked(storagePools, instances, clock, { when: affectsDependents, waits: mayGoOn }),
-        onUnblocked(networks, instances, clock, { when: affectsDependents, waits: mayGoOn }),
-        onUnblocked(storageVolumes, instances, clock, {
+        enqueueWhenUnblocked(storagePools, instances, clock, { when: affectsDependents, waits: mayGoOn }),
+        enqueueWhenUnblocked(networks, instances, clock, { when: affectsDependents, waits: mayGoOn }),
+        enqueueWhenUnblocked(storageVolumes, instances, clock, {
           when: affectsDependents,
           waits: (instance) => mayGoOn(instance) || instance.status?.move?.volumes !== undefined,
         }),
-        onUnblocked(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onUnblocked(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onUnblocked(clusterGroups, instances, clock, { when: affectsDependents, waits: mayGoOn }),
+        enqueueWhenUnblocked(placementGroups, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),
+        enqueueWhenUnblocked(informers.restrictions, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),
+        enqueueWhenUnblocked(clusterGroups, instances, clock, { when: affectsDependents, waits: mayGoOn }),
         // Running instances need no requeue: their members check the cluster's grants themselves.
-        onUnblocked(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
-        onUnblocked(snapshots, instances, clock, {
+        enqueueWhenUnblocked(clusters, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),
+        enqueueWhenUnblocked(snapshots, instances, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           waits: mayGoOn,
         }),
         onFreedAddress(world, clock),
-        onCapacity(world, clock),
+        enqueueOnCapacityChange(world, clock),
       ],
     },
     tools,
@@ -118,7 +118,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
 
 /** Keys of the instances whose address was taken, whenever an instance with a NIC changes, loses an address or is deleted. */
 function onFreedAddress({ informers, indexes, references }: World, clock: Clock): KeyStream {
-  return burstKeys(
+  return debouncedKeys(
     informers.instances,
     ({ before, after }) =>
       before !== undefined &&
@@ -127,7 +127,7 @@ function onFreedAddress({ informers, indexes, references }: World, clock: Clock)
         : networksOf(references.devicesOf(before)).length > 0 ||
           before.status?.assignedAddresses !== undefined),
     () => indexes.addressRefused.list().map(keyOf),
-    { quietMs, clock },
+    { quietMs: debounceMs, clock },
   );
 }
 
@@ -143,7 +143,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
   const isRival = (other: Instance): boolean =>
     (other.metadata.name !== ownName || other.metadata.namespace !== namespace) &&
     !isRenamedFrom(instance, other);
-  const referred: ResolvedDeps = {
+  const referred: ResolveReferencesDeps = {
     images: lookup(informers.images, namespace),
     profiles: lookup(informers.profiles, namespace),
     placementGroups: lookup(informers.placementGroups, namespace),
@@ -162,7 +162,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
   };
   return {
     ...referred,
-    isResolvable: (one) => findProblem(one, referred) === undefined,
+    isResolvable: (one) => findReferenceProblem(one, referred) === undefined,
     movesLive(one) {
       const expansion = expandInstance(one, referred.profiles.get);
       return expansion.kind === 'expanded' && expansion.instance.migration?.stateful === true;
@@ -171,7 +171,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
       networksOf(references.devicesOf(one))
         .flatMap((network) => informers.networks.get(network)?.status?.members ?? [])
         .some(({ name, state }) => name === member && state === 'Pending'),
-    listCarried: (one) => listCarriedVolumes(one, world),
+    listCarried: (one) => listVolumesCopiedOnMove(one, world),
     listShared: (one) => listSharedVolumes(informers, one, references.devicesOf(one)),
     findNewPool(one) {
       const pool = findRootDisk(references.devicesOf(one))?.pool;

@@ -24,7 +24,7 @@ export const memberLoops = {
   clock: 'src/membership/clock/check-clock.ts',
   certificates: 'src/membership/certificates/reconcile-certificates.ts',
   acme: 'src/membership/acme/serve-acme.ts',
-  'data directory': 'src/daemon/run/follow-level.ts',
+  'data directory': 'src/daemon/run/migrate-on-feature-level-rise.ts',
   authority: 'src/membership/authority/follow-rotation.ts',
   /** The directories of this member's `--manifests`. */
   manifests: 'src/manifests/reconcile-manifests.ts',
@@ -43,5 +43,5 @@ export const embeddedLoops = {
   ceph: 'src/hostagent/ceph/keeper-agent.ts',
   sharedPools: 'src/hostagent/storage/pool-agent.ts',
   /** On every member, for itself: its name, addresses and kubeconfig. */
-  ownMembership: 'src/daemon/run/follow-self.ts',
+  ownMembership: 'src/daemon/run/reconcile-name-and-addresses.ts',
 } as const;

@@ -1,20 +1,20 @@
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import { maintenanceReviews as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
-import { answer, expiry, type ReviewDeps } from '../reconcilers/maintenance/review.ts';
+import { computeReviewPlanStep, expiry, type ReviewDeps } from '../reconcilers/maintenance/review.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { viewMaintenance } from './views/maintenance-view.ts';
-import { viewRemoval } from './views/removal-view.ts';
+import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
+import { gatherMemberRemovalInputs } from './views/removal-view.ts';
 import type { World } from './views/world.ts';
-import { listWorkloads, viewFailure } from './views/failure-view.ts';
+import { listWorkloads, gatherHealingInputs } from './views/failure-view.ts';
 
 const sweepEveryMs = 60_000;
 
 export function createMaintenanceReviewController(world: World, tools: ControllerTools): Controller {
   const { clock, clusterApi } = tools;
   const { maintenanceReviews: informer } = world.informers;
-  const view = viewMaintenance(world, clock);
+  const view = gatherMaintenanceInputs(world, clock);
   const supposing: ReviewDeps['supposing'] = (member, ask) => {
     const { name } = member.metadata;
     world.ledger.putMember(name, member);
@@ -28,12 +28,12 @@ export function createMaintenanceReviewController(world: World, tools: Controlle
     {
       resource,
       informer,
-      statusSteps: [expiry, answer],
+      statusSteps: [expiry, computeReviewPlanStep],
       depsFor: ({ metadata }) => ({
-        ...viewFailure(world, clock),
+        ...gatherHealingInputs(world, clock),
         ...view,
         supposing,
-        removal: viewRemoval(world),
+        removal: gatherMemberRemovalInputs(world),
         listForwards: () => world.informers.forwards.list(),
         listWorkloads: () => listWorkloads(world),
         listInstances: () => world.informers.instances.list(),

@@ -2,21 +2,21 @@ import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
-import { Round, type Entry } from '../reconcilers/maintenance/plan.ts';
+import { PassReservations, type InstancePlanEntry } from '../reconcilers/maintenance/plan.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
-import { evaluateHold, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
-import { planRelease } from '../reconcilers/maintenance/return.ts';
-import { burstKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { evaluateRebalanceDelay, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
+import { planEvacuationCleanup } from '../reconcilers/maintenance/return.ts';
+import { debouncedKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import { createOwnWrites } from './own-writes.ts';
-import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
+import { listAffectedMaintenanceMembers, gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
 
-type Write = Partial<Entry> & Pick<Entry, 'instance'>;
+type Write = Partial<InstancePlanEntry> & Pick<InstancePlanEntry, 'instance'>;
 
 const quietMs = 20;
 // Polls for what causes no event: capacity on another member, or the end of a hold time.
@@ -30,7 +30,7 @@ const writesMax = 32;
 export function createMaintenanceController(world: World, tools: ControllerTools): Controller {
   const { clusters, disruptionBudgets, instances, members } = world.informers;
   const { clock } = tools;
-  const view = viewMaintenance(world, clock);
+  const view = gatherMaintenanceInputs(world, clock);
   const ownWrites = createOwnWrites();
   let written: readonly string[] = [];
   /** In memory only: a new leader waits the whole hold time again. */
@@ -49,7 +49,7 @@ export function createMaintenanceController(world: World, tools: ControllerTools
       (reason) => world.indexes.movingByReason.of(reason).length > 0,
     );
     const entries = enabled && !isMoving ? planRebalance(view) : [];
-    const { isDue, sinceMs } = evaluateHold(
+    const { isDue, sinceMs } = evaluateRebalanceDelay(
       unbalancedSinceMs,
       entries.length > 0,
       clock.monotonicMs(),
@@ -77,15 +77,15 @@ export function createMaintenanceController(world: World, tools: ControllerTools
   const window = { quietMs, clock };
   const evacuations = () => ['evacuations'];
   const keys = mergeKeys(
-    burstKeys(
+    debouncedKeys(
       members,
-      (change) => isOtherSpec(change) || change.before?.status?.state !== change.after?.status?.state,
+      (change) => hasSpecChanged(change) || change.before?.status?.state !== change.after?.status?.state,
       evacuations,
       window,
     ),
-    burstKeys(instances, (change) => listMaintained(change).length > 0, evacuations, window),
-    burstKeys(disruptionBudgets, () => true, evacuations, window),
-    burstKeys(clusters, isOtherSpec, () => ['balance'], window),
+    debouncedKeys(instances, (change) => listAffectedMaintenanceMembers(change).length > 0, evacuations, window),
+    debouncedKeys(disruptionBudgets, () => true, evacuations, window),
+    debouncedKeys(clusters, hasSpecChanged, () => ['balance'], window),
     periodicKeys(() => ['evacuations', 'balance'], lookEveryMs, clock),
   );
   return createKeyedController(tools, {
@@ -100,11 +100,11 @@ export function createMaintenanceController(world: World, tools: ControllerTools
 function planEvacuations({ indexes }: World, view: RebalanceDeps): readonly Write[] {
   const away = indexes.instancesByHome.list();
   const releases = away
-    .map((instance) => ({ instance, change: planRelease(instance, view) }))
+    .map((instance) => ({ instance, change: planEvacuationCleanup(instance, view) }))
     .filter(hasChange);
   const released = new Set(releases.map(({ instance }) => instance));
   const concerned = new Set(away.flatMap(({ status }) => [status?.member, status?.evacuation?.from]));
-  const round = new Round(view);
+  const round = new PassReservations(view);
   const entries = view
     .listMembers()
     .filter(({ metadata, spec }) => spec.evacuated === true || concerned.has(metadata.name))

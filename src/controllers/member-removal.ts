@@ -1,10 +1,10 @@
 import { cephDisks, instances, members, networks, storagePools } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { cloudNames } from '../api/names.ts';
+import { cloudObjectNames } from '../api/names.ts';
 import { parseKey } from '../api/resource.ts';
-import { cephName, findLackWithout } from '../api/storage/ceph.ts';
+import { cephName, findDiskShortageAfterRemoval } from '../api/storage/ceph.ts';
 import { isStrayItem } from '../api/storage/trash.ts';
-import { earliestNow } from '../base/clock.ts';
+import { nowLowerBound } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
@@ -24,7 +24,7 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
   return {
     cephDisksOn,
     findCephLack: (member) =>
-      findLackWithout(member, informers.cephClusters.get(cephName), informers.cephDisks.list()),
+      findDiskShortageAfterRemoval(member, informers.cephClusters.get(cephName), informers.cephDisks.list()),
     async deleteCephDisks(member, signal) {
       for (const { metadata } of cephDisksOn(member))
         if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, {}, signal);
@@ -37,13 +37,13 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
       for (const item of items.filter(({ metadata }) => !isDeleting(metadata)))
         await dropTrashItem({ clusterApi, events }, item, `member ${member} is removed`, signal);
       return items.every(
-        ({ metadata }) => earliestNow(clock) - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
+        ({ metadata }) => nowLowerBound(clock) - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
       );
     },
     async dropCloudEntries(member, signal) {
       for (const [resource, object] of [
-        [storagePools, informers.storagePools.get(cloudNames.localPool)],
-        [networks, informers.networks.get(cloudNames.uplink)],
+        [storagePools, informers.storagePools.get(cloudObjectNames.localPool)],
+        [networks, informers.networks.get(cloudObjectNames.uplink)],
       ] as const) {
         const entries: readonly { readonly name: string }[] = object?.spec.members ?? [];
         const spec = { members: entries.filter(({ name }) => name !== member) };

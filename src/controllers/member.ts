@@ -1,25 +1,25 @@
 import { hasFeature } from '../api/cluster/features.ts';
 import { findShutdown } from '../api/cluster/shutdown.ts';
 import { isTrue } from '../api/conditions.ts';
-import { coldStartMs } from '../api/defaults.ts';
+import { coldStartGraceMs } from '../api/defaults.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
-import { awaited, type AwaitedDeps } from '../reconcilers/member/awaited.ts';
+import { expectedAbsenceStep, type ExpectedAbsenceDeps } from '../reconcilers/member/awaited.ts';
 import { databaseRole, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
 import {
   decommission,
   decommissionUnjoined,
   type DecommissionDeps,
 } from '../reconcilers/member/decommission.ts';
-import { discards } from '../reconcilers/member/discards.ts';
+import { pruneDiscardRequestsStep } from '../reconcilers/member/discards.ts';
 import { evacuationProgress, type EvacuationDeps } from '../reconcilers/member/evacuation.ts';
 import { instanceCount, type InstanceCountDeps } from '../reconcilers/member/instance-count.ts';
-import { joined, type JoinedDeps } from '../reconcilers/member/joined.ts';
-import { online, type OnlineDeps, summarizeMember } from '../reconcilers/member/online.ts';
+import { joinTokenStep, type JoinTokenStepDeps } from '../reconcilers/member/joined.ts';
+import { onlineConditionStep, type OnlineDeps, summarizeMember } from '../reconcilers/member/online.ts';
 import {
   memberFinalizerStep,
   removal,
@@ -30,24 +30,24 @@ import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { createRemovalActions } from './member-removal.ts';
 import type { DatabaseControl } from './views/database-view.ts';
-import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
-import { viewRemoval } from './views/removal-view.ts';
-import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
+import { listAffectedMaintenanceMembers, gatherMaintenanceInputs } from './views/maintenance-view.ts';
+import { gatherMemberRemovalInputs } from './views/removal-view.ts';
+import { isReferenceChange, enqueueOnChange, recountDebounceMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type MemberDeps = AwaitedDeps &
+type MemberDeps = ExpectedAbsenceDeps &
   DatabaseRoleDeps &
   DecommissionDeps &
   EvacuationDeps &
   InstanceCountDeps &
-  JoinedDeps &
+  JoinTokenStepDeps &
   MemberFinalizerDeps &
   OnlineDeps &
   RemovalDeps;
 
 export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly isColdStart: boolean;
-  readonly offerJoinToken: JoinedDeps['offerToken'];
+  readonly offerJoinToken: JoinTokenStepDeps['offerToken'];
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
 
@@ -68,14 +68,14 @@ export function createMemberController(
   const { informers, database, ledger, settings } = world;
   const { clusters, members, instances } = informers;
   const { clock } = tools;
-  const maintenance = viewMaintenance(world, clock);
+  const maintenance = gatherMaintenanceInputs(world, clock);
   const deps: MemberDeps = {
     planOf: (member) => planMember(member, maintenance),
     nowMs: () => clock.now(),
     offlineThresholdMs: () => settings().offlineThresholdSeconds * 1_000,
     silenceOf: database.silenceOf,
     isColdStart: control.isColdStart,
-    coldStartMs: () => coldStartMs(clusters.get(clusterName)),
+    coldStartMs: () => coldStartGraceMs(clusters.get(clusterName)),
     isShuttingDown: () => findShutdown(clusters.get(clusterName)) !== undefined,
     clusterLevel: () => clusters.get(clusterName)?.status?.featureLevel,
     nodeOf: database.nodeOf,
@@ -84,7 +84,7 @@ export function createMemberController(
     countInstances: (member) => ledger.keysOn(member).length,
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
-    ...viewRemoval(world),
+    ...gatherMemberRemovalInputs(world),
     revokeJoinTokens: control.revokeJoinTokens,
     removeFromDatabase: async (member, manner, signal) => {
       const isMember = database.nodes()?.some(({ name }) => name === member) ?? true;
@@ -99,26 +99,26 @@ export function createMemberController(
     {
       resource,
       informer: members,
-      metadataSteps: [memberFinalizerStep, discards],
+      metadataSteps: [memberFinalizerStep, pruneDiscardRequestsStep],
       statusSteps: [
         decommissionUnjoined,
-        joined,
+        joinTokenStep,
         evacuationProgress,
-        awaited,
-        online,
+        expectedAbsenceStep,
+        onlineConditionStep,
         databaseRole,
         instanceCount,
         decommission,
       ],
-      deletionSteps: [online, databaseRole, instanceCount, removal],
+      deletionSteps: [onlineConditionStep, databaseRole, instanceCount, removal],
       depsFor: () => deps,
       summarize: summarizeMember,
       alsoOn: [
         periodicKeys(() => members.list().map(keyOf), settledLookEveryMs, clock),
         periodicKeys(() => members.list().filter(isUnsettled).map(keyOf), lookEveryMs, clock),
         periodicKeys(() => members.list().filter(isOutdated).map(keyOf), compareMs, clock),
-        relatedKeys(instances, listMaintained, { quietMs: 200, clock }),
-        onChange(clusters, members, clock, {
+        relatedKeys(instances, listAffectedMaintenanceMembers, { quietMs: 200, clock }),
+        enqueueOnChange(clusters, members, clock, {
           when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
         }),
         relatedKeys(
@@ -129,7 +129,7 @@ export function createMemberController(
                   (name) => name !== undefined,
                 )
               : [],
-          { quietMs: () => 500 + tallyQuietMs(ledger), clock },
+          { quietMs: () => 500 + recountDebounceMs(ledger), clock },
         ),
       ],
     },

@@ -8,22 +8,22 @@ import { clusterName } from '../api/names.ts';
 import { addressesOfPort, spansMembers } from '../api/network/network.ts';
 import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { canonicalIp } from '../base/net/canonical-ip.ts';
-import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
+import { acceptForwardStep, type AcceptForwardDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
-import { targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
-import { bothSides, differsIn, isOtherSpec } from '../runtime/what-changed.ts';
+import { forwardTargetsStep, type TargetsDeps } from '../reconcilers/policy/targets.ts';
+import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
-import { isInSameNamespace, onChange } from './views/wakers.ts';
+import { isInSameNamespace, enqueueOnChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { Labels } from '../api/label-selector.ts';
-import { namesAddressSet } from '../api/policy/compile-policy.ts';
-import { choosesInstance, listTargetAddresses } from '../api/policy/forwards.ts';
+import { referencesAddressSet } from '../api/policy/compile-policy.ts';
+import { targetsInstance, listTargetAddresses } from '../api/policy/forwards.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
-import { isUp } from '../reconcilers/policy/plan-draining.ts';
+import { mayHaveOpenConnections } from '../reconcilers/policy/plan-draining.ts';
 
 const usualPort = 8_443;
 
@@ -40,9 +40,9 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         statusSteps: [aclReady],
         depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyInNamespaceOf(acl, name)) }),
         alsoOn: [
-          onChange(addressSets, acls, clock, {
-            when: isOtherSpec,
-            concerns: (acl, change) => bothSides(change).some((set) => namesAddressSet(acl, set)),
+          enqueueOnChange(addressSets, acls, clock, {
+            when: hasSpecChanged,
+            concerns: (acl, change) => oldAndNewObjects(change).some((set) => referencesAddressSet(acl, set)),
           }),
         ],
       },
@@ -57,28 +57,28 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
       },
       tools,
     ),
-    createController<NetworkForward, AcceptanceDeps & TargetsDeps>(
+    createController<NetworkForward, AcceptForwardDeps & TargetsDeps>(
       {
         resource: networkForwards,
         informer: forwards,
-        statusSteps: [acceptance, targets],
+        statusSteps: [acceptForwardStep, forwardTargetsStep],
         depsFor: (forward) => depsFor(forward, world),
         summarize: (_stored, _draft, unsettled) => unsettled,
         alsoOn: [
-          onChange(networks, forwards, clock, { concerns: ({ spec }, { key }) => spec.network === key }),
-          onChange(networks, forwards, clock, { when: holdsOtherAddresses }),
-          onChange(members, forwards, clock, { when: isOtherMember }),
-          onChange(clusters, forwards, clock, { when: isOtherSpec }),
-          onChange(instances, forwards, clock, {
+          enqueueOnChange(networks, forwards, clock, { concerns: ({ spec }, { key }) => spec.network === key }),
+          enqueueOnChange(networks, forwards, clock, { when: holdsOtherAddresses }),
+          enqueueOnChange(members, forwards, clock, { when: isOtherMember }),
+          enqueueOnChange(clusters, forwards, clock, { when: hasSpecChanged }),
+          enqueueOnChange(instances, forwards, clock, {
             when: isOtherTarget,
             concerns: (forward, change) =>
               isInSameNamespace(forward, change) &&
-              bothSides(change).some(({ metadata }) => mayTarget(forward, metadata.name, metadata.labels)),
+              oldAndNewObjects(change).some(({ metadata }) => mayTarget(forward, metadata.name, metadata.labels)),
           }),
-          onChange(networkPorts, forwards, clock, {
+          enqueueOnChange(networkPorts, forwards, clock, {
             concerns: (forward, change) =>
               isInSameNamespace(forward, change) &&
-              bothSides(change).some(
+              oldAndNewObjects(change).some(
                 (port) =>
                   port.spec.network === forward.spec.network &&
                   mayTarget(
@@ -88,7 +88,7 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
                   ),
               ),
           }),
-          onChange(forwards, forwards, clock, {
+          enqueueOnChange(forwards, forwards, clock, {
             concerns: (forward, { before, after }) => hasAddressOf(after ?? before, forward),
           }),
         ],
@@ -98,7 +98,7 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
   ];
 }
 
-function depsFor(forward: NetworkForward, { indexes, informers }: World): AcceptanceDeps & TargetsDeps {
+function depsFor(forward: NetworkForward, { indexes, informers }: World): AcceptForwardDeps & TargetsDeps {
   const { network: name } = forward.spec;
   const network = informers.networks.get(name);
   return {
@@ -131,7 +131,7 @@ function listForwardingMembers(network: Network | undefined, { clusters, members
 function mayTarget(forward: NetworkForward, name: string, labels: Labels = {}): boolean {
   const { draining = [], targets: current = [] } = forward.status ?? {};
   return (
-    choosesInstance(forward, name, labels) ||
+    targetsInstance(forward, name, labels) ||
     listTargetAddresses(forward).length > 0 ||
     [...current, ...draining].some(({ instance }) => instance === name)
   );
@@ -151,11 +151,11 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
   return [...ofMembers, ...(virtual ? [{ address: virtual.address, port: virtual.port ?? usualPort }] : [])];
 }
 
-const isOtherTarget = differsIn((one: Instance) =>
-  isServing(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : isUp(one),
+const isOtherTarget = createChangePredicate((one: Instance) =>
+  isServing(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : mayHaveOpenConnections(one),
 );
-const holdsOtherAddresses = differsIn(({ metadata, status }: Network) => [
+const holdsOtherAddresses = createChangePredicate(({ metadata, status }: Network) => [
   ...[metadata.uid, metadata.generation],
   ...[status?.ipv4Address, status?.ipv6Address, status?.ovn],
 ]);
-const isOtherMember = differsIn((one: Member) => [one.metadata.uid, one.metadata.generation, isOnline(one)]);
+const isOtherMember = createChangePredicate((one: Member) => [one.metadata.uid, one.metadata.generation, isOnline(one)]);

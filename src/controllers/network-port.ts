@@ -3,10 +3,10 @@ import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource } from '../api/generated/resources.ts';
 import { keyInNamespaceOf } from '../api/resource.ts';
 import { portAllocation, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { isOtherLayout } from './views/network-changes.ts';
-import { onChange, onUnblocked } from './views/wakers.ts';
+import { hasNetworkTopologyChanged } from './views/network-changes.ts';
+import { enqueueOnChange, enqueueWhenUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 /** Allocates the addresses of ports. `instance-ports.ts` decides which ports exist. */
@@ -36,14 +36,14 @@ export function createNetworkPortController(
         if (networkPorts.get(key) === undefined) claims.set(key, []);
       },
       alsoOn: [
-        onChange(networks, networkPorts, clock, {
-          when: isOtherLayout,
+        enqueueOnChange(networks, networkPorts, clock, {
+          when: hasNetworkTopologyChanged,
           concerns: (port, { key }) => port.spec.network === key || waits(port),
         }),
-        onUnblocked(networkPorts, networkPorts, clock, {
+        enqueueWhenUnblocked(networkPorts, networkPorts, clock, {
           when: (change) =>
             change.before?.status?.hwaddr !== undefined &&
-            (isOtherSpec(change) ||
+            (hasSpecChanged(change) ||
               change.after?.status?.observedGeneration !== change.before.status.observedGeneration),
           waits,
         }),

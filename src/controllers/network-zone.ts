@@ -1,13 +1,13 @@
 import type { NetworkZone } from '../api/generated/network-zone.ts';
 import { networkZones as resource } from '../api/generated/resources.ts';
 import { buildZoneContent } from '../api/network/zone-records.ts';
-import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
-import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
-import { published, type PublishedDeps } from '../reconcilers/networkzone/published.ts';
-import { followZoneContent } from '../runtime/follow-zone-content.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import { zoneSerialStep, type ZoneSerialDeps } from '../reconcilers/networkzone/published.ts';
+import { changedDnsZoneKeys } from '../runtime/changed-dns-zone-keys.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { onAvailability, onChange } from './views/wakers.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 export function createNetworkZoneController(
@@ -16,11 +16,11 @@ export function createNetworkZoneController(
 ): Controller {
   const { networkPorts, networks, networkZones } = informers;
   const { clock } = tools;
-  return createController<NetworkZone, DepartedPartsDeps & PublishedDeps & ReadyDeps>(
+  return createController<NetworkZone, PruneRemovedMembersDeps & ZoneSerialDeps & ReadyDeps>(
     {
       resource,
       informer: networkZones,
-      statusSteps: [departedParts, published, ready],
+      statusSteps: [pruneRemovedMembersStep, zoneSerialStep, poolOrNetworkReadyStep],
       depsFor: (zone) => ({
         hasMember,
         listOnlineMembers,
@@ -30,12 +30,12 @@ export function createNetworkZoneController(
       }),
       summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
-        onAvailability(informers, networkZones, clock),
-        onChange(networks, networkZones, clock, {
-          when: isOtherSpec,
+        enqueueOnMemberAvailability(informers, networkZones, clock),
+        enqueueOnChange(networks, networkZones, clock, {
+          when: hasSpecChanged,
           concerns: ({ spec }, { key }) => spec.networks?.includes(key) === true,
         }),
-        followZoneContent(networkZones, networkPorts, clock),
+        changedDnsZoneKeys(networkZones, networkPorts, clock),
       ],
     },
     tools,

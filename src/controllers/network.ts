@@ -5,37 +5,37 @@ import type { Network } from '../api/generated/network.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import { networks as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import { keyOfNetworkAcl, listsAcl } from '../api/policy/compile-policy.ts';
-import { isJoinedBridge, spansMembers } from '../api/network/network.ts';
+import { keyOfNetworkAcl, networkListsAcl } from '../api/policy/compile-policy.ts';
+import { isOverlayBridge, spansMembers } from '../api/network/network.ts';
 import { lacksParent } from '../api/network/parent-network.ts';
-import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
-import { allocation, type AllocationDeps } from '../reconcilers/network/allocation.ts';
-import { encrypted, type EncryptedDeps } from '../reconcilers/network/encryption.ts';
+import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { subnetAllocationStep, type AllocationDeps } from '../reconcilers/network/allocation.ts';
+import { encryptionStatusStep, type EncryptionStatusDeps } from '../reconcilers/network/encryption.ts';
 import { readiness } from '../reconcilers/network/readiness.ts';
 import type { ReadyDeps } from '../reconcilers/created-on-members.ts';
-import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
+import { tunnelMeshStep, type TunnelMeshDeps } from '../reconcilers/network/joined.ts';
 import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
-import { programmed } from '../reconcilers/ovn/programmed.ts';
-import { guarded, type GuardedDeps } from '../reconcilers/policy/completeness.ts';
+import { awaitOvnProgrammedStep } from '../reconcilers/ovn/programmed.ts';
+import { requireNetworkAclsStep, type RequireNetworkAclsDeps } from '../reconcilers/policy/completeness.ts';
 import type { InformerChange } from '../runtime/informer.ts';
-import { differsIn, isOtherSpec } from '../runtime/what-changed.ts';
+import { createChangePredicate, hasSpecChanged } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { isOtherLayout } from './views/network-changes.ts';
-import { partHolders } from './views/part-holders.ts';
-import { onAvailability, onChange, onUserCount, onUnblocked } from './views/wakers.ts';
+import { hasNetworkTopologyChanged } from './views/network-changes.ts';
+import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange, enqueueOnUsedByChange, enqueueWhenUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
-import { withGrants, type GrantedDeps } from '../reconcilers/network/granted.ts';
+import { withDnsmasqGrantCheck, type DnsmasqGrantDeps } from '../reconcilers/network/granted.ts';
 
 type NetworkDeps = AllocationDeps &
-  DepartedPartsDeps &
-  EncryptedDeps &
-  GrantedDeps &
-  GuardedDeps &
+  PruneRemovedMembersDeps &
+  EncryptionStatusDeps &
+  DnsmasqGrantDeps &
+  RequireNetworkAclsDeps &
   InUseDeps &
-  JoinedDeps &
+  TunnelMeshDeps &
   PeeringDeps &
   ReadyDeps;
 
@@ -60,47 +60,47 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       references
         .instancesOf(resource, network.metadata)
         .flatMap(({ status }) => status?.addresses?.map(({ address }) => address) ?? []),
-    listHolders: () => partHolders(network.status?.members, listOnlineMembers()),
+    listHolders: () => listMembersPendingCleanup(network.status?.members, listOnlineMembers()),
   });
   return createController<Network, NetworkDeps>(
     {
       resource,
       informer: networks,
-      metadataSteps: [protection],
+      metadataSteps: [inUseProtectionStep],
       statusSteps: [
-        departedParts,
+        pruneRemovedMembersStep,
         inUse,
-        encrypted,
+        encryptionStatusStep,
         peering,
-        allocation,
-        joined,
-        programmed,
-        guarded,
-        withGrants(readiness),
+        subnetAllocationStep,
+        tunnelMeshStep,
+        awaitOvnProgrammedStep,
+        requireNetworkAclsStep,
+        withDnsmasqGrantCheck(readiness),
       ],
-      deletionSteps: [departedParts, inUse],
+      deletionSteps: [pruneRemovedMembersStep, inUse],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,
       undo(key) {
         if (networks.get(key) === undefined) claims.set(key, []);
       },
       alsoOn: [
-        onAvailability(informers, networks, clock),
-        onChange(informers.acls, networks, clock, {
+        enqueueOnMemberAvailability(informers, networks, clock),
+        enqueueOnChange(informers.acls, networks, clock, {
           when: ({ before, after }) => before === undefined || after === undefined,
-          concerns: (network, { key }) => listsAcl(network, key),
+          concerns: (network, { key }) => networkListsAcl(network, key),
         }),
-        onChange(informers.clusters, networks, clock, {
-          when: isOtherSpec,
+        enqueueOnChange(informers.clusters, networks, clock, {
+          when: hasSpecChanged,
           concerns: (network) => network.spec.raw !== undefined || spansMembers(network),
         }),
-        onUserCount(world, resource, clock),
-        onChange(profiles, networks, clock, { when: isOtherWiring }),
-        onChange(networks, networks, clock, {
-          when: (change) => isOtherLayout(change) || isSubnetChange(change),
+        enqueueOnUsedByChange(world, resource, clock),
+        enqueueOnChange(profiles, networks, clock, { when: isOtherWiring }),
+        enqueueOnChange(networks, networks, clock, {
+          when: (change) => hasNetworkTopologyChanged(change) || isSubnetChange(change),
         }),
-        onChange(members, networks, clock, { when: isOtherAddress, concerns: isJoinedBridge }),
-        onUnblocked(networkPorts, networks, clock, { when: isOtherSpec, waits: lacksNodeAddress }),
+        enqueueOnChange(members, networks, clock, { when: isOtherAddress, concerns: isOverlayBridge }),
+        enqueueWhenUnblocked(networkPorts, networks, clock, { when: hasSpecChanged, waits: lacksNodeAddress }),
       ],
     },
     tools,
@@ -127,9 +127,9 @@ function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
 }
 
 /** A device can also override a NIC of an earlier profile, and so change which instances use any network. */
-const isOtherWiring = differsIn(({ spec }: Profile) => spec.devices);
+const isOtherWiring = createChangePredicate(({ spec }: Profile) => spec.devices);
 
-const isOtherAddress = differsIn(({ spec, status }: Member) => [
+const isOtherAddress = createChangePredicate(({ spec, status }: Member) => [
   spec.address,
   spec.roles,
   status?.address,

@@ -3,7 +3,7 @@ import { operations as resource } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { controllerComponent, operationFinalizer } from '../api/names.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
-import { earliestNow } from '../base/clock.ts';
+import { nowLowerBound } from '../base/clock.ts';
 import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
 import { findExpiryMs } from '../api/find-expiry.ts';
 import { nameSnapshotFor } from '../operations/plan-snapshot.ts';
@@ -95,7 +95,7 @@ async function expire(
     await commit(clusterApi, { resource, stored, draft, fieldManager: controllerComponent }, signal);
     return undefined;
   }
-  const leftMs = findExpiryMs(stored, stored.status?.finishedAt) - earliestNow(clock);
+  const leftMs = findExpiryMs(stored, stored.status?.finishedAt) - nowLowerBound(clock);
   if (leftMs > 0) return { recheckMs: Math.min(leftMs, longestTimerMs) };
   await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
   return undefined;

@@ -1,9 +1,9 @@
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import { placementGroups as resource } from '../api/generated/resources.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { usage, type UsageDeps } from '../reconcilers/placementgroup/usage.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { onReference } from './views/wakers.ts';
+import { enqueueReferencedObjects } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type PlacementGroupDeps = InUseDeps & UsageDeps;
@@ -19,11 +19,11 @@ export function createPlacementGroupController(world: World, tools: ControllerTo
     {
       resource,
       informer: informers.placementGroups,
-      metadataSteps: [protection],
+      metadataSteps: [inUseProtectionStep],
       statusSteps: [usage, inUse],
       deletionSteps: [usage, inUse],
       depsFor,
-      alsoOn: [onReference(world, resource, tools.clock)],
+      alsoOn: [enqueueReferencedObjects(world, resource, tools.clock)],
     },
     tools,
   );

@@ -1,10 +1,10 @@
 import type { Profile } from '../api/generated/profile.ts';
 import { profiles as resource } from '../api/generated/resources.ts';
 import { formatKey } from '../api/resource.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { usage, type UsageDeps } from '../reconcilers/profile/usage.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { onUserCount } from './views/wakers.ts';
+import { enqueueOnUsedByChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 type ProfileDeps = InUseDeps & UsageDeps;
@@ -20,11 +20,11 @@ export function createProfileController(world: World, tools: ControllerTools): C
     {
       resource,
       informer: informers.profiles,
-      metadataSteps: [protection],
+      metadataSteps: [inUseProtectionStep],
       statusSteps: [usage, inUse],
       deletionSteps: [usage, inUse],
       depsFor,
-      alsoOn: [onUserCount(world, resource, tools.clock)],
+      alsoOn: [enqueueOnUsedByChange(world, resource, tools.clock)],
     },
     tools,
   );

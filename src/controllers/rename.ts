@@ -1,13 +1,13 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, snapshots } from '../api/generated/resources.ts';
-import { markIdentity } from '../api/identity.ts';
+import { buildIdentityAnnotation } from '../api/identity.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { keyInNamespaceOf } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { followRename } from '../runtime/follow-rename.ts';
+import { propagateRename } from '../runtime/propagate-rename.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
@@ -100,7 +100,7 @@ async function finish(
     await clusterApi.create(snapshots, renamed, signal);
     used.add(renamed.metadata.name);
   }
-  const annotations = markIdentity(successor.name, metadata);
+  const annotations = buildIdentityAnnotation(successor.name, metadata);
   await clusterApi.mergePatch(
     resource,
     successor,
@@ -109,7 +109,7 @@ async function finish(
     signal,
   );
   // A reference that would close a cycle is refused. It keeps the former name, and must not block the rename.
-  await followRename(
+  await propagateRename(
     clusterApi,
     { from: { kind: resource.kind, namespace, name: metadata.name }, to: successor.name },
     signal,

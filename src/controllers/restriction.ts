@@ -6,9 +6,9 @@ import { formatKey, keyInNamespaceOf, parseKey } from '../api/resource.ts';
 import { compliance, type ComplianceDeps } from '../reconcilers/restriction/compliance.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
+import { isReferenceChange, enqueueOnChange, recountDebounceMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
 // The debounce delay is long, because each pass reads the whole namespace and its result is only informational.
@@ -22,13 +22,13 @@ export function createRestrictionController(
   const { clock } = tools;
   const on = <T extends KubernetesObject>(
     source: Informer<T>,
-    when: (change: InformerChange<T>) => boolean = isOtherSpec,
+    when: (change: InformerChange<T>) => boolean = hasSpecChanged,
   ): KeyStream => {
     const toKeys = (change: InformerChange<T>): readonly string[] => {
       const key = formatKey({ ...parseKey(change.key), name: restrictionName });
       return restrictions.get(key) !== undefined && when(change) ? [key] : [];
     };
-    return relatedKeys(source, toKeys, { quietMs: () => quietMs + tallyQuietMs(ledger), clock });
+    return relatedKeys(source, toKeys, { quietMs: () => quietMs + recountDebounceMs(ledger), clock });
   };
   const depsFor = (restriction: Restriction): ComplianceDeps => {
     const { namespace = defaultNamespace } = restriction.metadata;
@@ -56,9 +56,9 @@ export function createRestrictionController(
         on(forwards),
         on(
           storageVolumes,
-          (change) => isOtherSpec(change) || change.before?.status?.member !== change.after?.status?.member,
+          (change) => hasSpecChanged(change) || change.before?.status?.member !== change.after?.status?.member,
         ),
-        onChange(members, restrictions, clock, { when: isOtherSpec }),
+        enqueueOnChange(members, restrictions, clock, { when: hasSpecChanged }),
       ],
     },
     tools,

@@ -4,7 +4,7 @@ import type { Profile } from '../api/generated/profile.ts';
 import { images, profiles } from '../api/generated/resources.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
-import { isImage, isSharing, originalOf, type SharedKind } from '../api/sharing.ts';
+import { isImage, isSharing, originalOfSharedCopy, type SharedKind } from '../api/sharing.ts';
 import { asObject } from '../base/json-object.ts';
 import { planSharedCopies, type CopyChange } from '../operations/plan-shared-copies.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
@@ -37,7 +37,7 @@ export function createSharingController(
   const namespacesOf = (object: Image | Profile): readonly string[] => {
     const { namespace = '' } = object.metadata;
     if (namespace === defaultNamespace) return listSharing();
-    return originalOf(object) !== undefined || isSharing(informers.namespaces.get(namespace), kind)
+    return originalOfSharedCopy(object) !== undefined || isSharing(informers.namespaces.get(namespace), kind)
       ? [namespace]
       : [];
   };

@@ -10,7 +10,7 @@ import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { gatherStandbyFacts } from './healing/standby.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import { viewBoot } from './views/maintenance-view.ts';
+import { createBootOrderLookups } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
 
 const recheckMs = 250;
@@ -25,7 +25,7 @@ export function createShutdownController(
 ): Controller {
   const { clusters, instances, members } = world.informers;
   const { clock, clusterApi, events } = tools;
-  const { bootOf } = viewBoot(world);
+  const { bootOf } = createBootOrderLookups(world);
   let atStart: { readonly request: string | undefined } | undefined;
 
   async function mark(

@@ -4,9 +4,9 @@ import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
 import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { keyOf } from '../api/resource.ts';
-import { latestNow } from '../base/clock.ts';
+import { nowUpperBound } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
-import { buildScheduled, findDue, type Scheduled } from '../reconcilers/snapshot/due.ts';
+import { buildScheduledSnapshot, findSnapshotDueTime, type ScheduledSnapshotSource } from '../reconcilers/snapshot/due.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
@@ -21,7 +21,7 @@ const lookEveryMs = 30_000;
 export function withProfileSchedules({
   informers: { instances, profiles },
   references,
-}: World): Pick<Informer<Scheduled>, 'get' | 'list'> {
+}: World): Pick<Informer<ScheduledSnapshotSource>, 'get' | 'list'> {
   const expand = (instance: Instance): Instance => {
     const { snapshots } = references.expand(instance);
     return snapshots === undefined ? instance : { ...instance, spec: { ...instance.spec, snapshots } };
@@ -42,7 +42,7 @@ export function withProfileSchedules({
 /** Creates the scheduled Snapshots of instances or volumes. */
 export function createSnapshotScheduleController(
   name: string,
-  sources: Pick<Informer<Scheduled>, 'get' | 'list'>,
+  sources: Pick<Informer<ScheduledSnapshotSource>, 'get' | 'list'>,
   { informers: { members } }: World,
   clusterApi: Pick<ClusterWriter, 'create'>,
   tools: ControllerTools,
@@ -72,10 +72,10 @@ export function createSnapshotScheduleController(
       // Skip an offline member: the Snapshots would pile up, and all have the same content when it returns.
       if (isMemberOffline(members.get(source.status?.member ?? ''))) return undefined;
       try {
-        const dueMs = findDue(source, latestNow(clock));
+        const dueMs = findSnapshotDueTime(source, nowUpperBound(clock));
         if (dueMs === undefined || dueMs === taken.get(key)) return undefined;
         taken.set(key, dueMs);
-        await clusterApi.create(resource, buildScheduled(source, dueMs), signal);
+        await clusterApi.create(resource, buildScheduledSnapshot(source, dueMs), signal);
       } catch (error) {
         // Either the previous leader has already created the Snapshot, or the schedule is invalid, which the instance's
         // status reports.

@@ -3,22 +3,22 @@ import type { Instance } from '../api/generated/instance.ts';
 import { snapshots as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { findClaim, isMoveClaim } from '../api/instance/claim.ts';
+import { findDisruptionClaim, isMoveClaim } from '../api/instance/claim.ts';
 import { formatKey, keyOf, keyInNamespaceOf } from '../api/resource.ts';
-import { earliestNow } from '../base/clock.ts';
-import { abandoned } from '../reconcilers/snapshot/abandoned.ts';
+import { nowLowerBound } from '../base/clock.ts';
+import { cleanUpAbandonedImportStep } from '../reconcilers/snapshot/abandoned.ts';
 import { expiry } from '../reconcilers/snapshot/expiry.ts';
-import { held } from '../reconcilers/snapshot/held.ts';
-import { following, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
-import { type VolumePartsDeps, heldParts, volumeParts } from '../reconcilers/snapshot/volume-parts.ts';
+import { ownerAndFinalizerStep } from '../reconcilers/snapshot/held.ts';
+import { followMovedSourceStep, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
+import { type VolumeSnapshotsDeps, deleteVolumeSnapshotsStep, createVolumeSnapshotsStep } from '../reconcilers/snapshot/create-volume-snapshots-step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { onAvailability } from './views/wakers.ts';
+import { enqueueOnMemberAvailability } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type SnapshotDeps = PlacementDeps & VolumePartsDeps;
+type SnapshotDeps = PlacementDeps & VolumeSnapshotsDeps;
 
 export function createSnapshotController(
   { informers, indexes, hasMember, references }: World,
@@ -30,10 +30,10 @@ export function createSnapshotController(
     hasMember,
     getSource: ({ kind, name }) =>
       (kind === 'Instance' ? instances : storageVolumes).get(formatKey({ namespace, name })),
-    nowMs: () => earliestNow(clock),
+    nowMs: () => nowLowerBound(clock),
     listVolumes(name) {
       const instance = instances.get(formatKey({ namespace, name }));
-      if (instance?.status?.imageDigest === undefined || isMoveClaim(findClaim(instance))) return undefined;
+      if (instance?.status?.imageDigest === undefined || isMoveClaim(findDisruptionClaim(instance))) return undefined;
       return listWritableVolumes(references.devicesOf(instance)).filter((attached) => {
         const volume = storageVolumes.get(keyInNamespaceOf(instance, attached));
         return (
@@ -63,14 +63,14 @@ export function createSnapshotController(
     {
       resource,
       informer: snapshots,
-      metadataSteps: [held, heldParts],
-      statusSteps: [following, abandoned, placement, volumeParts, expiry],
-      deletionSteps: [following],
+      metadataSteps: [ownerAndFinalizerStep, deleteVolumeSnapshotsStep],
+      statusSteps: [followMovedSourceStep, cleanUpAbandonedImportStep, placement, createVolumeSnapshotsStep, expiry],
+      deletionSteps: [followMovedSourceStep],
       depsFor,
       // Once the snapshot is placed, its member reports `Ready`.
       summarize: (_stored, { status }, unsettled) => (status.member === undefined ? unsettled : undefined),
       alsoOn: [
-        onAvailability(informers, snapshots, clock, ({ status }, { key }) => status?.member === key),
+        enqueueOnMemberAvailability(informers, snapshots, clock, ({ status }, { key }) => status?.member === key),
         relatedKeys(instances, listFollowers),
         relatedKeys(storageVolumes, listFollowers),
       ],

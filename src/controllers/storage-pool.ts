@@ -1,18 +1,18 @@
 import { storagePools as resource } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { keyOf } from '../api/resource.ts';
-import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
-import { ready, type ReadyDeps } from '../reconcilers/created-on-members.ts';
-import { keeper } from '../reconcilers/storagepool/keeper.ts';
+import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
+import { choosePoolKeeperStep } from '../reconcilers/storagepool/keeper.ts';
 import { healthy } from '../reconcilers/storagepool/healthy.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { partHolders } from './views/part-holders.ts';
-import { onAvailability, onChange, onUserCount } from './views/wakers.ts';
+import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange, enqueueOnUsedByChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type StoragePoolDeps = DepartedPartsDeps & InUseDeps & ReadyDeps;
+type StoragePoolDeps = PruneRemovedMembersDeps & InUseDeps & ReadyDeps;
 
 export function createStoragePoolController(world: World, tools: ControllerTools): Controller {
   const { informers, references, listOnlineMembers } = world;
@@ -28,21 +28,21 @@ export function createStoragePoolController(world: World, tools: ControllerTools
         .filter(({ spec }) => spec.pool === pool.metadata.name)
         .map((volume) => `volume ${keyOf(volume)}`),
     ],
-    listHolders: () => partHolders(pool.status?.members, listOnlineMembers()),
+    listHolders: () => listMembersPendingCleanup(pool.status?.members, listOnlineMembers()),
   });
   return createController<StoragePool, StoragePoolDeps>(
     {
       resource,
       informer: storagePools,
-      metadataSteps: [protection],
-      statusSteps: [keeper, departedParts, inUse, healthy, ready],
-      deletionSteps: [keeper, departedParts, inUse],
+      metadataSteps: [inUseProtectionStep],
+      statusSteps: [choosePoolKeeperStep, pruneRemovedMembersStep, inUse, healthy, poolOrNetworkReadyStep],
+      deletionSteps: [choosePoolKeeperStep, pruneRemovedMembersStep, inUse],
       depsFor,
       alsoOn: [
-        onAvailability(informers, storagePools, clock),
-        onUserCount(world, resource, clock),
-        onChange(profiles, storagePools, clock, { when: isOtherSpec }),
-        onChange(storageVolumes, storagePools, clock, { when: isOtherSpec }),
+        enqueueOnMemberAvailability(informers, storagePools, clock),
+        enqueueOnUsedByChange(world, resource, clock),
+        enqueueOnChange(profiles, storagePools, clock, { when: hasSpecChanged }),
+        enqueueOnChange(storageVolumes, storagePools, clock, { when: hasSpecChanged }),
       ],
     },
     tools,

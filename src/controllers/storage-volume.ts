@@ -1,36 +1,36 @@
 import { crc32 } from 'node:zlib';
-import { isInGroups } from '../api/access/restriction.ts';
+import { isMemberInGroups } from '../api/access/restriction.ts';
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { isWrittenOff } from '../api/healing/outage.ts';
-import { isCreatedOn } from '../api/is-created-on.ts';
+import { mayTakeOverSharedDisks } from '../api/healing/outage.ts';
+import { isCreatedOnMember } from '../api/is-created-on-member.ts';
 import { clusterName } from '../api/names.ts';
-import { cannotMoveReason, isOnOrBoundFor } from '../api/placement/move.ts';
+import { cannotMoveReason, isVolumeOnOrMovingTo } from '../api/placement/move.ts';
 import { formatKey, keyInNamespaceOf, keyOf } from '../api/resource.ts';
-import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import type { MaintenanceDeps } from '../reconcilers/maintenance/plan.ts';
-import { planStranded } from '../reconcilers/maintenance/stranded.ts';
-import { unavailability } from '../reconcilers/member/availability.ts';
-import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
-import { isLost, lost } from '../reconcilers/storagevolume/lost.ts';
-import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
-import { rescued } from '../reconcilers/storagevolume/rescued.ts';
-import { scope } from '../reconcilers/storagevolume/scope.ts';
-import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
+import { planStrandedVolumeMove } from '../reconcilers/maintenance/stranded.ts';
+import { findUnschedulableReason } from '../reconcilers/member/availability.ts';
+import { followMovedInstanceStep, type FollowMovedInstanceDeps } from '../reconcilers/storagevolume/following.ts';
+import { isOnRemovedMember, reportLostVolumeStep } from '../reconcilers/storagevolume/lost.ts';
+import { volumeFinalizerStep, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
+import { followHealedInstanceStep } from '../reconcilers/storagevolume/rescued.ts';
+import { markWatchScopeStep } from '../reconcilers/storagevolume/scope.ts';
+import { assignSharedVolumeStep, type AssignSharedVolumeDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys, periodicKeys } from '../runtime/key-stream.ts';
-import { affectsDependents, isOtherSpec } from '../runtime/what-changed.ts';
+import { affectsDependents, hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listSameNamedVolumes } from './views/carried-volumes.ts';
-import { viewMaintenance } from './views/maintenance-view.ts';
+import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { findSharedPool } from './views/shared-storage.ts';
-import { isInSameNamespace, onAvailability, onChange, onReference, onUnblocked } from './views/wakers.ts';
+import { isInSameNamespace, enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects, enqueueWhenUnblocked } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
-type StorageVolumeDeps = FollowingDeps & InUseDeps & MovingDeps & SharingDeps & VolumeDeps;
+type StorageVolumeDeps = FollowMovedInstanceDeps & InUseDeps & MovingDeps & AssignSharedVolumeDeps & VolumeDeps;
 
 const strandedRecheckMs = 5_000;
 
@@ -38,7 +38,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   const { informers, references, hasMember } = world;
   const { instances, profiles, snapshots, storageVolumes } = informers;
   const { clock } = tools;
-  const maintenance = viewMaintenance(world, clock);
+  const maintenance = gatherMaintenanceInputs(world, clock);
   const listStrandedKeys = (): readonly string[] =>
     informers.members
       .list()
@@ -52,7 +52,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     pool: informers.storagePools.get(spec.pool),
     sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
-      listSameNamedVolumes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))
+      listSameNamedVolumes({ metadata, spec }, informers).find((other) => isVolumeOnOrMovingTo(other, member))
         ?.metadata.name,
     findRefuge: () => findRefuge(world, maintenance, formatKey(metadata)),
     memberOfSnapshot: (name) =>
@@ -68,14 +68,14 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     {
       resource,
       informer: storageVolumes,
-      metadataSteps: [protection, held],
-      statusSteps: [scope, following, rescued, sharing, inUse, placement, lost],
-      deletionSteps: [following, rescued, sharing, inUse],
+      metadataSteps: [inUseProtectionStep, volumeFinalizerStep],
+      statusSteps: [markWatchScopeStep, followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUse, placement, reportLostVolumeStep],
+      deletionSteps: [followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUse],
       depsFor,
-      isReadyOfMember: (draft) => draft.status.member !== undefined && !isLost(draft, depsFor(draft)),
+      isReadyOfMember: (draft) => draft.status.member !== undefined && !isOnRemovedMember(draft, depsFor(draft)),
       summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
-        onAvailability(
+        enqueueOnMemberAvailability(
           informers,
           storageVolumes,
           clock,
@@ -83,10 +83,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
             status?.member === undefined || [status.member, spec.member].includes(key),
         ),
         // A change to another volume may have freed the name that a waiting volume needs.
-        onUnblocked(storageVolumes, storageVolumes, clock, {
+        enqueueWhenUnblocked(storageVolumes, storageVolumes, clock, {
           when: (change) =>
             change.before !== undefined &&
-            (isOtherSpec(change) || change.before.status?.member !== change.after?.status?.member),
+            (hasSpecChanged(change) || change.before.status?.member !== change.after?.status?.member),
           waits: (volume) =>
             volume.status?.member === undefined || cannotMove(volume) || isEvacuated(world, volume),
         }),
@@ -94,27 +94,27 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         // instances.
         periodicKeys(listStrandedKeys, strandedRecheckMs, clock),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
-        onChange(informers.members, storageVolumes, clock, {
-          when: ({ before, after }) => isWrittenOff(after) && !isWrittenOff(before),
+        enqueueOnChange(informers.members, storageVolumes, clock, {
+          when: ({ before, after }) => mayTakeOverSharedDisks(after) && !mayTakeOverSharedDisks(before),
           concerns: ({ status }, { key }) => status?.member === key,
         }),
-        onChange(informers.storagePools, storageVolumes, clock, {
+        enqueueOnChange(informers.storagePools, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.keeper !== after?.status?.keeper,
           concerns: ({ spec }, { key }) => spec.pool === key,
         }),
-        onUnblocked(informers.storagePools, storageVolumes, clock, {
+        enqueueWhenUnblocked(informers.storagePools, storageVolumes, clock, {
           when: affectsDependents,
           waits: (volume) => isArriving(volume) || cannotMove(volume),
         }),
-        onUnblocked(informers.clusters, storageVolumes, clock, {
+        enqueueWhenUnblocked(informers.clusters, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
           waits: cannotMove,
         }),
-        onUnblocked(informers.restrictions, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
-        onUnblocked(informers.members, storageVolumes, clock, { when: isOtherSpec, waits: isArriving }),
-        onReference(world, resource, clock),
-        onChange(profiles, storageVolumes, clock, { when: isOtherSpec, concerns: isInSameNamespace }),
-        onChange(snapshots, storageVolumes, clock, {
+        enqueueWhenUnblocked(informers.restrictions, storageVolumes, clock, { when: hasSpecChanged, waits: isArriving }),
+        enqueueWhenUnblocked(informers.members, storageVolumes, clock, { when: hasSpecChanged, waits: isArriving }),
+        enqueueReferencedObjects(world, resource, clock),
+        enqueueOnChange(profiles, storageVolumes, clock, { when: hasSpecChanged, concerns: isInSameNamespace }),
+        enqueueOnChange(snapshots, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           concerns: ({ spec, status }) => spec.from !== undefined && status?.member === undefined,
         }),
@@ -133,7 +133,7 @@ function findRefuge(world: World, maintenance: MaintenanceDeps, key: string): st
   const member = world.informers.members.get(volume?.status?.member ?? '');
   if (member?.spec.evacuated !== true) return undefined;
   const stranded = maintenance.listStranded(member.metadata.name).find((one) => keyOf(one.volume) === key);
-  return stranded && planStranded(stranded, member, maintenance).to;
+  return stranded && planStrandedVolumeMove(stranded, member, maintenance).to;
 }
 
 function findAnyMember(
@@ -144,8 +144,8 @@ function findAnyMember(
   const groups = findAllowedGroups(informers, { metadata });
   const names = informers.members
     .list()
-    .filter((member) => isInGroups(member, groups))
-    .filter((member) => unavailability(member) === undefined && isCreatedOn(pool, member.metadata.name))
+    .filter((member) => isMemberInGroups(member, groups))
+    .filter((member) => findUnschedulableReason(member) === undefined && isCreatedOnMember(pool, member.metadata.name))
     .map((member) => member.metadata.name);
   const former = findFormerMember(informers, { metadata, spec });
   return (

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { systemNamespace } from '../api/names.ts';
 import { mayTearDown } from '../api/pending-deletion.ts';
 import { keyOf } from '../api/resource.ts';
-import { nameOrphanedItem, readTrashDisk, trashFinalizer, isStrayItem } from '../api/storage/trash.ts';
+import { nameOrphanedItem, readTrashDiskName, trashFinalizer, isStrayItem } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
@@ -40,7 +40,7 @@ export function createTrashController(
       name: nameOrphanedItem(namespace, former),
       finalizers: [trashFinalizer],
     };
-    const spec = { ...item.spec, disk: readTrashDisk(item) };
+    const spec = { ...item.spec, disk: readTrashDiskName(item) };
     await clusterApi
       .create(resource, { apiVersion, kind, metadata, spec }, signal)
       .catch(ignoreReasons('AlreadyExists'));

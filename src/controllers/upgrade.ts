@@ -6,7 +6,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
-import { readUpgradeWorld } from '../runtime/read-upgrade-world.ts';
+import { readUpgradeInputs } from '../runtime/read-upgrade-inputs.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
@@ -35,7 +35,7 @@ async function reconcile(tools: Tools, name: string, signal: AbortSignal): Promi
   const { clusterApi, clock } = tools;
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined) return undefined;
-  const world = await readUpgradeWorld(clusterApi, signal);
+  const world = await readUpgradeInputs(clusterApi, signal);
   const { status: upgrade, order } = planUpgrade(stored, world, clock.now());
   const fieldManager = controllerComponent;
   if (order !== undefined && world.members.some(({ metadata }) => metadata.name === order.member))

@@ -246,8 +246,8 @@ async function join(given: JoinCommandFlags, command: Command): Promise<void> {
     console.log(flags.token);
     return;
   }
-  const { joinMember, printQuestions } = await import('./commands/join.ts');
-  if (flags.questions === true) return printQuestions(flags);
+  const { joinMember, printMemberConfigKeys } = await import('./commands/join.ts');
+  if (flags.questions === true) return printMemberConfigKeys(flags);
   await joinMember(flags);
   if (flags.run) await run(flags);
 }
@@ -268,8 +268,8 @@ async function run(flags: RunFlags): Promise<void> {
     await runUntilSignal(flags);
   } catch (error) {
     if (!(error instanceof MemberRemovedError) || !error.isReleased) throw error;
-    const { resetReleased } = await import('./commands/reset.ts');
-    throw await resetReleased(flags, error);
+    const { resetHostAfterRemoval } = await import('./commands/reset.ts');
+    throw await resetHostAfterRemoval(flags, error);
   }
 }
 

@@ -3,7 +3,7 @@ import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { OperatorError } from '../base/operator-error.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
-import { describePlaces, type HostPlaces } from '../hostagent/host-places.ts';
+import { buildHostAgentPaths, type HostAgentPaths } from '../hostagent/host-agent-paths.ts';
 import { migrateImportFiles } from '../hostagent/image/migrate-import-files.ts';
 import { migrateLeases } from '../hostagent/network/bridge/migrate-leases.ts';
 import type { DataDir } from '../membership/files/data-dir.ts';
@@ -12,7 +12,7 @@ import { replaceFile } from '../base/replace-file.ts';
 interface Migration {
   /** The cluster's feature level that it waits for. With a level above 0, it runs while the member is serving. */
   readonly level: number;
-  readonly convert?: (places: HostPlaces, logger: Logger) => Promise<void>;
+  readonly convert?: (places: HostAgentPaths, logger: Logger) => Promise<void>;
 }
 
 /**
@@ -63,7 +63,7 @@ export async function migrateDataDir(dataDir: DataDir, logger: Logger, clusterLe
   for (const [from, { level, convert }] of migrations.entries()) {
     if (from < found || level > clusterLevel) continue;
     const version = from + 1;
-    await convert?.(describePlaces(dataDir.root), logger).catch((cause: unknown) => {
+    await convert?.(buildHostAgentPaths(dataDir.root), logger).catch((cause: unknown) => {
       throw new OperatorError(`cannot migrate the data directory ${dataDir.root} to version ${version}`, {
         cause,
       });

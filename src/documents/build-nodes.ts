@@ -1,9 +1,9 @@
 import { EVENT_ID, getScalarValue, SCALAR_STYLE, type Event } from 'js-yaml';
-import { briefLine } from '../base/plain-line.ts';
-import { DocumentError, type Place } from './document-error.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
+import { DocumentError, type SourceLocation } from './document-error.ts';
 import { maxDepth, type ExpansionBudget } from './limits.ts';
 import type { Entry, YamlNode } from './node.ts';
-import { tooDeep, type EventStream } from './read-events.ts';
+import { nestingTooDeepMessage, type EventStream } from './read-yaml-events.ts';
 
 type ValueEvent = Extract<Event, { readonly tagStart: number }>;
 
@@ -65,7 +65,7 @@ function readAlias(builder: Builder, name: string, offset: number, depth: number
   const anchor = builder.anchors.get(name);
   if (anchor === undefined) {
     const cause = builder.anchors.has(name) ? 'is inside its own anchor' : 'has no anchor before it';
-    throw new DocumentError(place, `the alias *${briefLine(name, 80)} ${cause}`);
+    throw new DocumentError(place, `the alias *${sanitizeAndTruncateLine(name, 80)} ${cause}`);
   }
   charge(builder, place, anchor.chars, depth + anchor.height);
   return anchor.node;
@@ -94,7 +94,7 @@ function readValue(builder: Builder, event: ValueEvent, depth: number): YamlNode
     !['', '!', usualTag[event.type]].includes(tag) &&
     !(event.type === EVENT_ID.SCALAR && typeTags.has(tag))
   )
-    throw new DocumentError({ file, line }, `the YAML tag ${briefLine(tag, 80)} is not supported here`);
+    throw new DocumentError({ file, line }, `the YAML tag ${sanitizeAndTruncateLine(tag, 80)} is not supported here`);
   if (event.type === EVENT_ID.SCALAR) {
     const text = getScalarValue(builder.source, event);
     charge(builder, { file, line }, cost.scalar + text.length, depth);
@@ -123,7 +123,7 @@ function pairUp(builder: Builder, children: readonly YamlNode[]): Map<string, En
     }
     const first = ownLines.get(key.text);
     if (first !== undefined)
-      throw new DocumentError(key, `duplicate key "${briefLine(key.text, 80)}"; it is also on line ${first}`);
+      throw new DocumentError(key, `duplicate key "${sanitizeAndTruncateLine(key.text, 80)}"; it is also on line ${first}`);
     ownLines.set(key.text, key.line);
     entries.set(key.text, { key, value });
   }
@@ -138,16 +138,16 @@ function merge(builder: Builder, entries: Map<string, Entry>, { key, value }: En
   }
 }
 
-function charge(builder: Builder, place: Place, chars: number, depth: number): void {
+function charge(builder: Builder, place: SourceLocation, chars: number, depth: number): void {
   builder.budget.chars -= chars;
   builder.deepest = Math.max(builder.deepest, depth);
-  if (depth > maxDepth) throw new DocumentError(place, tooDeep);
+  if (depth > maxDepth) throw new DocumentError(place, nestingTooDeepMessage);
   if (builder.budget.chars < 0)
     throw new DocumentError(place, 'it grows too large through its aliases, or has too many values');
 }
 
 /** Offsets only increase. An empty value has none, and gets the line of its key. */
-function placeAt(builder: Builder, offset: number): Required<Place> {
+function placeAt(builder: Builder, offset: number): Required<SourceLocation> {
   while (builder.nextBreak < Math.max(offset, 0)) {
     builder.line += 1;
     builder.nextBreak = builder.lineBreaks.exec(builder.source)?.index ?? Infinity;

@@ -1,6 +1,6 @@
 import { UsageError } from '../base/usage-error.ts';
 
-export interface Place {
+export interface SourceLocation {
   /** The file's name as the user gave it, or `standard input`. */
   readonly file: string;
   /** The line number, counted from 1. Absent if the problem concerns the whole file. */
@@ -8,7 +8,7 @@ export interface Place {
 }
 
 /** A problem or warning at a place in a user's file. */
-export interface Diagnostic extends Place {
+export interface Diagnostic extends SourceLocation {
   readonly problem: string;
 }
 
@@ -21,7 +21,7 @@ export function formatDiagnostic({ file, line, problem }: Diagnostic): string {
 export class DocumentError extends UsageError {
   readonly remark: Diagnostic;
 
-  constructor({ file, line }: Place, problem: string) {
+  constructor({ file, line }: SourceLocation, problem: string) {
     const remark = { file, ...(line !== undefined && { line }), problem };
     super(formatDiagnostic(remark));
     this.remark = remark;

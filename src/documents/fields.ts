@@ -1,4 +1,4 @@
-import { DocumentError, type Place } from './document-error.ts';
+import { DocumentError, type SourceLocation } from './document-error.ts';
 import { childOf, isNull, type Entry, type YamlNode } from './node.ts';
 import { readBoolean } from './scalars.ts';
 import { describeUnknownKey } from './unknown-key.ts';
@@ -7,7 +7,7 @@ import { describeUnknownKey } from './unknown-key.ts';
  * Reads a map that has no OpenAPI schema, key by key. `finish` refuses the keys that were not asked for. A key without a
  * value counts as absent, and an absent map as empty. Every error is a `DocumentError`.
  */
-export class Fields {
+export class MapFieldReader {
   readonly path: string;
   readonly #node: YamlNode;
   readonly #entries: ReadonlyMap<string, Entry>;
@@ -69,14 +69,14 @@ export class Fields {
     });
   }
 
-  map(name: string): Fields {
+  map(name: string): MapFieldReader {
     const absent = { kind: 'scalar', text: '', isPlain: true, ...this.placeOf(name) } as const;
-    return new Fields(this.node(name) ?? absent, this.pathOf(name));
+    return new MapFieldReader(this.node(name) ?? absent, this.pathOf(name));
   }
 
   /** A list of maps. */
-  list(name: string): readonly Fields[] {
-    return this.items(name).map((item, index) => new Fields(item, `${this.pathOf(name)}[${index}]`));
+  list(name: string): readonly MapFieldReader[] {
+    return this.items(name).map((item, index) => new MapFieldReader(item, `${this.pathOf(name)}[${index}]`));
   }
 
   items(name: string): readonly YamlNode[] {
@@ -102,7 +102,7 @@ export class Fields {
   }
 
   /** Returns the place of the key, or of the map if it has no such key. */
-  placeOf(name: string): Required<Place> {
+  placeOf(name: string): Required<SourceLocation> {
     const { file, line } = this.#entries.get(name)?.key ?? this.#node;
     return { file, line };
   }

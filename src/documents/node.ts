@@ -1,9 +1,9 @@
-import type { Place } from './document-error.ts';
+import type { SourceLocation } from './document-error.ts';
 
 /** A YAML value before its scalars have types. Aliases share the node of their anchor, and merge keys are applied. */
 export type YamlNode = MappingNode | ScalarNode | SequenceNode;
 
-export interface ScalarNode extends Required<Place> {
+export interface ScalarNode extends Required<SourceLocation> {
   readonly kind: 'scalar';
   /** The scalar as it was written, with quotes and escapes resolved. */
   readonly text: string;
@@ -11,12 +11,12 @@ export interface ScalarNode extends Required<Place> {
   readonly isPlain: boolean;
 }
 
-export interface SequenceNode extends Required<Place> {
+export interface SequenceNode extends Required<SourceLocation> {
   readonly kind: 'sequence';
   readonly items: readonly YamlNode[];
 }
 
-export interface MappingNode extends Required<Place> {
+export interface MappingNode extends Required<SourceLocation> {
   readonly kind: 'mapping';
   /** The mapping's entries, by the text of their keys. */
   readonly entries: ReadonlyMap<string, Entry>;

@@ -2,14 +2,14 @@ import { buildNodes } from './build-nodes.ts';
 import { DocumentError } from './document-error.ts';
 import { createExpansionBudget, describeOversize, maxFileBytes } from './limits.ts';
 import { isNull, type YamlNode } from './node.ts';
-import { readEvents, type EventStream } from './read-events.ts';
+import { readYamlEvents, type EventStream } from './read-yaml-events.ts';
 
 /** Parses YAML or JSON, and leaves out empty documents. Several files can share one `budget`. Throws a `DocumentError`. */
 export function parseDocuments(
   text: string,
   file: string,
   budget = createExpansionBudget(text.length),
-  read = (): EventStream => readEvents(text, file),
+  read = (): EventStream => readYamlEvents(text, file),
 ): readonly YamlNode[] {
   if (text.length > maxFileBytes) throw new DocumentError({ file }, describeOversize());
   return buildNodes(read(), file, budget).filter((document) => !isNull(document));

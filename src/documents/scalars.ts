@@ -11,7 +11,7 @@ export function readBoolean(text: string): boolean | undefined {
 }
 
 /** The value of an unquoted scalar in YAML 1.2, where `010` is ten and `yes` is text. */
-export function readPlain(text: string): unknown {
+export function parseUnquotedScalar(text: string): unknown {
   return CORE_SCHEMA.resolveImplicitScalarTag(text).value;
 }
 
@@ -19,10 +19,10 @@ export function readPlain(text: string): unknown {
 export function readAsKubectl(text: string): unknown {
   const boolean = readBoolean(text);
   if (boolean !== undefined) return boolean;
-  if (!/^[-+.\d]/.test(text)) return readPlain(text);
+  if (!/^[-+.\d]/.test(text)) return parseUnquotedScalar(text);
   const [, sign = '', digits = ''] = /^([-+]?)(.*)$/s.exec(text.replaceAll('_', '')) ?? [];
   const isPrefixed = /^0(b[01]+|o?[0-7]+|x[\da-f]+)$/i.test(digits);
   if (isPrefixed) return Number(digits.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1 : 1);
-  const value = readPlain(sign + digits);
+  const value = parseUnquotedScalar(sign + digits);
   return typeof value === 'number' ? value : text;
 }

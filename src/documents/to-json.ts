@@ -1,7 +1,7 @@
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { Diagnostic } from './document-error.ts';
 import { isNull, type MappingNode, type ScalarNode, type YamlNode } from './node.ts';
-import { readAsKubectl, readBoolean, readPlain } from './scalars.ts';
+import { readAsKubectl, readBoolean, parseUnquotedScalar } from './scalars.ts';
 import { describeUnknownKey } from './unknown-key.ts';
 
 /** The part of an OpenAPI schema that decides how a document is read. `{}` takes anything. */
@@ -20,7 +20,7 @@ export interface UnknownKey extends Diagnostic {
   readonly path: string;
 }
 
-export interface Reading {
+export interface JsonConversionResult {
   /** Includes the unknown keys. Values of the wrong type are kept for the API to refuse. */
   readonly value: unknown;
   readonly unknownKeys: readonly UnknownKey[];
@@ -37,7 +37,7 @@ interface Findings {
 const maxFindings = 20;
 
 /** Gives each scalar the type that the schema expects. `path` names the node in messages. */
-export function toJson(node: YamlNode, schema: Schema = {}, path = ''): Reading {
+export function toJson(node: YamlNode, schema: Schema = {}, path = ''): JsonConversionResult {
   const findings: Findings = { unknownKeys: [], warnings: [] };
   return { value: convert(node, schema, path, findings), ...findings };
 }
@@ -106,7 +106,7 @@ function checkOtherKey(key: ScalarNode, schema: Schema, path: string, findings: 
   }
   const theirs = key.isPlain && !isNull(key) ? String(readAsKubectl(key.text)) : key.text;
   if (theirs !== key.text && !isDecimal(key.text))
-    warn(findings, key, `kubectl reads the key ${briefLine(key.text, 80)} as "${theirs}"; quote it`);
+    warn(findings, key, `kubectl reads the key ${sanitizeAndTruncateLine(key.text, 80)} as "${theirs}"; quote it`);
 }
 
 function convertPlain(node: ScalarNode, schema: Schema, path: string, findings: Findings): unknown {
@@ -118,19 +118,19 @@ function convertPlain(node: ScalarNode, schema: Schema, path: string, findings: 
   const theirs = typeof value === 'number' || isUntyped ? readAsKubectl(text) : value;
   if (value !== theirs) {
     const readings = `is read as ${JSON.stringify(value)}, but kubectl reads ${JSON.stringify(theirs)}`;
-    warn(findings, node, `${briefLine(`${path}: ${text}`, 200)} ${readings}; write the value that you mean`);
+    warn(findings, node, `${sanitizeAndTruncateLine(`${path}: ${text}`, 200)} ${readings}; write the value that you mean`);
   }
   return value;
 }
 
 function readByType(text: string, schema: Schema): unknown {
   if (schema['x-kubernetes-int-or-string'] === true) {
-    const plain = readPlain(text);
+    const plain = parseUnquotedScalar(text);
     return Number.isSafeInteger(plain) ? plain : text;
   }
   if (schema.type === 'string') return text;
   if (schema.type === 'boolean') return readBoolean(text) ?? text;
-  const plain = readPlain(text);
+  const plain = parseUnquotedScalar(text);
   if (typeof plain === 'number') return Number.isFinite(plain) ? plain : text;
   // kubectl reads more forms as numbers than YAML 1.2 does, such as 1_000.
   const theirs = schema.type === undefined ? undefined : readAsKubectl(text);

@@ -1,21 +1,21 @@
 import { apiError } from '../api/api-error.ts';
 import { withoutVolumes } from '../api/capture/consistency.ts';
-import { findMissingPart } from '../api/capture/with-volumes.ts';
-import { carryMarks } from '../api/carry-marks.ts';
+import { explainMissingVolumeSnapshot } from '../api/capture/with-volumes.ts';
+import { copyLabelsAndAnnotations } from '../api/copy-labels-and-annotations.ts';
 import { isTrue, findCondition } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
-import { unacceptedAnnotation } from '../api/instance/awaited-grant.ts';
+import { unacceptedSettingsAnnotation } from '../api/instance/awaited-grant.ts';
 import { explainNotCreated } from '../api/storage/new-volume.ts';
 import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../api/storage/snapshot-names.ts';
-import { limitSettings, withSettingsOf } from '../api/storage/snapshot-settings.ts';
-import { nameSource } from '../api/storage/snapshot-source.ts';
+import { trimOldestSnapshotSettings, withSnapshotSettings } from '../api/storage/snapshot-settings.ts';
+import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
-import { removeTemporary, takeTemporary } from '../restore/apply/take-temporary.ts';
+import { removeTemporarySnapshots, takeTemporarySnapshot } from '../restore/apply/take-temporary-snapshot.ts';
 import { read, type Client } from '../restore/client.ts';
 import { startJob } from '../restore/restore-job.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -24,7 +24,7 @@ import { exportDisk } from './export-disk.ts';
 import { exportVolumes } from './export-volumes.ts';
 import { formatIndex } from './index-entry.ts';
 
-export interface ExportOrder {
+export interface ExportRequest {
   readonly of: SnapshotOf;
   readonly withSnapshots: boolean;
   /** Adds the instance's volumes, without their snapshots. */
@@ -40,20 +40,20 @@ type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 /** Yields an export archive. The first chunk is empty, and signals that the API has authorized every step. */
 export async function* exportArchive(
   client: Client,
-  { of, withSnapshots, withVolumes = false, at, spoolDirectory }: ExportOrder,
+  { of, withSnapshots, withVolumes = false, at, spoolDirectory }: ExportRequest,
 ): AsyncGenerator<Buffer, void> {
   const all = withSnapshots || at !== undefined ? await listTaken(client, of) : [];
   const chosen = all.find((one) => shortNameOf(one) === at);
   if (at !== undefined && chosen === undefined)
-    throw apiError('NotFound', `${nameSource(of)} has no ready snapshot ${at}`);
-  const missing = withVolumes && chosen !== undefined ? findMissingPart(chosen) : undefined;
+    throw apiError('NotFound', `${describeSnapshotSource(of)} has no ready snapshot ${at}`);
+  const missing = withVolumes && chosen !== undefined ? explainMissingVolumeSnapshot(chosen) : undefined;
   if (missing !== undefined) throw apiError('BadRequest', missing);
   const subject = await readSubject(client, of, chosen);
   const earlier = chosen === undefined ? all : all.slice(0, all.indexOf(chosen));
   const taken = earlier.filter((one) => withSnapshots && !isLxdBackup(one));
   const job = startJob(client, 'export');
   try {
-    const now = chosen ?? (await takeTemporary(job, of, withVolumes));
+    const now = chosen ?? (await takeTemporarySnapshot(job, of, withVolumes));
     const whole = withVolumes
       ? yield* exportVolumes(client, subject, now, spoolDirectory)
       : { ...subject, capture: withoutVolumes(now.status?.capture) };
@@ -77,13 +77,13 @@ export async function* exportArchive(
         ...whole,
         ...withIdCount(whole, idCount),
         disk,
-        snapshots: limitSettings(exported, maxIndexBytes / 4),
+        snapshots: trimOldestSnapshotSettings(exported, maxIndexBytes / 4),
       },
       systemClock.now(),
     );
     yield tarEnd;
   } finally {
-    await removeTemporary(job);
+    await removeTemporarySnapshots(job);
   }
 }
 
@@ -95,30 +95,30 @@ async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefi
   if (instance !== undefined)
     throw apiError('Conflict', `${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
   const volume = kind === 'Instance' ? undefined : await read(client, storageVolumes, name);
-  if (volume === undefined) throw apiError('NotFound', `${nameSource(of)} not found`);
+  if (volume === undefined) throw apiError('NotFound', `${describeSnapshotSource(of)} not found`);
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw apiError('Conflict', problem);
   return {
-    volume: { name: volume.spec.volumeName ?? name, spec: volume.spec, ...carryMarks(volume.metadata) },
+    volume: { name: volume.spec.volumeName ?? name, spec: volume.spec, ...copyLabelsAndAnnotations(volume.metadata) },
   };
 }
 
 /** Settings that the cluster has not accepted may be a tenant's request for host access, which an import must not grant. */
 function describeInstance(instance: Instance, at: Snapshot | undefined): Subject {
   const { metadata, status } = instance;
-  const { spec } = (at && withSettingsOf(instance, at)) ?? instance;
+  const { spec } = (at && withSnapshotSettings(instance, at)) ?? instance;
   const verdict = findCondition(status, 'Resolved');
   const isAccepted =
     verdict?.status === 'True' &&
     verdict.observedGeneration === metadata.generation &&
     mergeDiff(instance.spec, spec) === undefined;
-  const { labels, annotations } = carryMarks(metadata);
+  const { labels, annotations } = copyLabelsAndAnnotations(metadata);
   return {
     instance: {
       name: metadata.name,
       spec,
       labels,
-      annotations: { ...annotations, ...(!isAccepted && { [unacceptedAnnotation]: 'true' }) },
+      annotations: { ...annotations, ...(!isAccepted && { [unacceptedSettingsAnnotation]: 'true' }) },
     },
   };
 }

@@ -8,7 +8,7 @@ import { resourcePath } from '../api/resource.ts';
 import { streamStallMs } from '../api/storage/disk-work.ts';
 import { idCountHeader, metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import { systemClock } from '../base/clock.ts';
-import { createDeadline, renewWithEach } from '../base/deadline.ts';
+import { createDeadline, renewDeadlinePerChunk } from '../base/deadline.ts';
 import { openNamelessFile, readRange } from '../base/nameless-file.ts';
 import { streamFile } from '../base/tar/plain-files.ts';
 import { retryDuringElection } from '../runtime/retry-during-election.ts';
@@ -39,7 +39,7 @@ export async function* exportDisk(
   try {
     yield Buffer.alloc(0);
     await using spool = await openNamelessFile(spoolDirectory).catch(() => undefined);
-    const measured = await spoolWhileItFits(renewWithEach<Buffer>(stall, response), spool, spoolDirectory);
+    const measured = await spoolWhileItFits(renewDeadlinePerChunk<Buffer>(stall, response), spool, spoolDirectory);
     // Without a spool file, add a margin: access times and tar's PID make the second packing differ slightly in size.
     const sizeBytes = measured.spool ? measured.sizeBytes : Math.ceil(measured.sizeBytes * 1.01) + mebibyte;
     const content = measured.spool
@@ -47,7 +47,7 @@ export async function* exportDisk(
       : padGzip((response = await open()), sizeBytes);
     const hash = createHash('sha256');
     async function* hashed(): AsyncGenerator<Buffer> {
-      for await (const chunk of renewWithEach(stall, content)) {
+      for await (const chunk of renewDeadlinePerChunk(stall, content)) {
         hash.update(chunk);
         yield chunk;
       }

@@ -11,8 +11,8 @@ import { InputSources } from './instance/inputs/input-sources.ts';
 import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
 import { runDriftLoop } from './loops/drift-loop.ts';
-import { isInWitnessMode, onWitnessRole } from './member/witness-mode.ts';
-import { Arrivals } from './move/arrivals.ts';
+import { isInWitnessMode, requeueOnWitnessChange } from './member/witness-mode.ts';
+import { IncomingMoveJobs } from './move/arrivals.ts';
 import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
 import type { HostAgentDeps } from './host-agent-deps.ts';
@@ -20,8 +20,8 @@ import { createLoops } from './loops/create-loops.ts';
 import { ownKeys, mergeKeys } from '../runtime/key-stream.ts';
 import { queueOf } from './loops/loop.ts';
 import { createVirtualAddressAgent } from './virtual-address/virtual-address-agent.ts';
-import { runBetweenShutdowns } from './shutdown/follow-cluster-shutdown.ts';
-import { addInstance, addUnknown } from './loops/instance-loop.ts';
+import { runUnlessClusterShutdown } from './shutdown/follow-cluster-shutdown.ts';
+import { enqueueInstance, enqueueUncachedInstances } from './loops/instance-loop.ts';
 
 // The limit of a namespace's concurrent jobs. Each job keeps a disk or a CPU busy.
 const longJobs = 4;
@@ -47,7 +47,7 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
   await deps.onSynced?.();
   if (signal.aborted) return;
   await Promise.all([
-    runBetweenShutdowns(deps, informers, (until) => runLoops(deps, informers, until), signal),
+    runUnlessClusterShutdown(deps, informers, (until) => runLoops(deps, informers, until), signal),
     keepVirtualAddress(deps, informers, signal),
   ]);
 }
@@ -65,7 +65,7 @@ async function keepVirtualAddress(
     1,
     createVirtualAddressAgent({ ...deps, ...informers, driver }),
   );
-  mergeKeys(ownKeys(informers.clusters), onWitnessRole(informers, informers.clusters)).feed(queue, signal);
+  mergeKeys(ownKeys(informers.clusters), requeueOnWitnessChange(informers, informers.clusters)).feed(queue, signal);
   watchServices(deps.clock, deps.host.places.virtualAddress, () => queue.addAfter(clusterName, 500), signal);
   await queue.run(signal);
   // Lets another member take over the virtual address at once, instead of after a timeout.
@@ -83,16 +83,16 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
   });
   // There is no limit across namespaces, because a tenant's server decides how long a download takes.
   const importJobs = createJobs({ maxAtOnce: 2, spare: Infinity, signal });
-  const arrivals = new Arrivals(deps.clock, signal);
-  const fetches = new Arrivals(deps.clock, signal);
+  const arrivals = new IncomingMoveJobs(deps.clock, signal);
+  const fetches = new IncomingMoveJobs(deps.clock, signal);
   const inputSources = new InputSources(deps.createInformer, deps.clock, signal);
   const loops = createLoops({ ...deps, arrivals, fetches, inputSources }, informers, jobs, importJobs);
   inputSources.onChange = (key) => loops.instances.queue.add(key);
   for (const { queue, keys } of Object.values(loops)) keys.feed(queue, signal);
   for (const kind of ['networks', 'pools', 'zones'] as const)
-    onWitnessRole(informers, informers[kind]).feed(loops[kind].queue, signal);
+    requeueOnWitnessChange(informers, informers[kind]).feed(loops[kind].queue, signal);
   host.instances.watchExits((hostName) => {
-    addInstance(loops.instances.queue, hostName);
+    enqueueInstance(loops.instances.queue, hostName);
   }, signal);
   const unsubscribe = deps.databaseDisk?.subscribe(() => loops.members.queue.add(memberName));
   loops.volumes.strays.subscribe(() => loops.members.queue.add(memberName));
@@ -144,11 +144,11 @@ async function addLeftovers(
       for (const disk of await strayItems.records.list()) strayItems.queue.add(disk);
       for (const stray of volumes.strays.list()) volumes.queue.add(formatKey(stray));
       for (const id of await volumes.records.list()) volumes.queue.add(keyOfVolumeId(id));
-      for (const id of await standbys.records.list()) addInstance(standbys.queue, ownerOfVolume(id));
+      for (const id of await standbys.records.list()) enqueueInstance(standbys.queue, ownerOfVolume(id));
       for (const { namespace, name } of strays.list()) queue.add(formatKey({ namespace, name }));
       const found = await Promise.all([host.instances.list(signal), records.listHostNames()]);
-      strays.expect(addUnknown(queue, known, found.flat()));
-      for (const hostName of found.flat()) addInstance(queue, hostName);
+      strays.expect(enqueueUncachedInstances(queue, known, found.flat()));
+      for (const hostName of found.flat()) enqueueInstance(queue, hostName);
       return;
     } catch (error) {
       if (!isAborted(signal))

@@ -4,7 +4,7 @@ import type { Host } from './host.ts';
 import type { FetchContent } from './image/peer-source.ts';
 import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
-import type { AskLinked } from './instance/start/failover-check.ts';
+import type { GetFromLinkedCluster } from './instance/start/failover-check.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
 import type { ConfirmRunning } from './instance/start/await-dependencies.ts';
@@ -18,7 +18,7 @@ export interface HostAgentDeps extends AgentTools {
   readonly fetchContent: FetchContent;
   readonly openRemoteSource: OpenRemoteSource;
   readonly openLinkedSource: OpenLinkedSource;
-  readonly askLinked: AskLinked;
+  readonly askLinked: GetFromLinkedCluster;
   readonly uploads: Uploads;
   /** Absent where the agent runs without other members. */
   readonly confirmRunning?: ConfirmRunning;

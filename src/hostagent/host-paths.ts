@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { CommandRunner } from './exec/command.ts';
-import { describePlaces } from './host-places.ts';
+import { buildHostAgentPaths } from './host-agent-paths.ts';
 import { diskProgram } from './storage/disk-program.ts';
 
 /**
@@ -45,6 +45,6 @@ export function createHostPaths(commands: CommandRunner, ledger: string): HostPa
 }
 
 /** Returns the member's ledger, given the directory of one of its containers or VMs. */
-export function findLedger(instanceDirectory: string): string {
-  return describePlaces(dirname(dirname(instanceDirectory))).grants;
+export function findHostPathLedger(instanceDirectory: string): string {
+  return buildHostAgentPaths(dirname(dirname(instanceDirectory))).grants;
 }

@@ -7,9 +7,9 @@ import { readHostSettings } from '../base/host-checks/read-host-settings.ts';
 import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
-import { removeDrafts } from './exec/remove-drafts.ts';
+import { removeStaleTempFiles } from './exec/remove-stale-temp-files.ts';
 import { createHostPaths, type HostPaths } from './host-paths.ts';
-import { makePlaces, type HostPlaces } from './host-places.ts';
+import { createAgentDirectories, type HostAgentPaths } from './host-agent-paths.ts';
 import { createCompressor, type Compress } from './image/compress.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
 import type { ImageSource } from './image/import-image.ts';
@@ -22,8 +22,8 @@ import { createLxcDriver } from './instance/lxc/lxc-driver.ts';
 import { readInstanceHost } from './instance/instance-host.ts';
 import type { InstanceDriver } from './instance/driver.ts';
 import type { ReportProgress } from './jobs.ts';
-import type { Guard } from './lease/guard.ts';
-import { createProcessGuard } from './lease/process-guard.ts';
+import type { LeaseWatchdog } from './lease/guard.ts';
+import { createWatchdogProcess } from './lease/process-guard.ts';
 import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
 import { createParentDrivers } from './network/parent/parent-driver.ts';
 import type { NetworkDrivers } from './network/network-agent.ts';
@@ -31,7 +31,7 @@ import { createOvnDriver } from './network/ovn/ovn-driver.ts';
 import { WireGuardDevice } from './network/wireguard/wireguard-device.ts';
 import { OvnHost } from './ovn/ovn-host.ts';
 import { createRecordStore } from './record-store.ts';
-import { createIdBook, type IdBook } from './storage/id-book.ts';
+import { createIdBook, type IdRangeAllocator } from './storage/id-book.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
 import { createCephDriver } from './storage/ceph/ceph-driver.ts';
 import { createCephfsDriver } from './storage/ceph/fs/cephfs-driver.ts';
@@ -39,19 +39,19 @@ import { createDirDriver } from './storage/dir/dir-driver.ts';
 import { createLvmDriver } from './storage/lvm/lvm-driver.ts';
 import { createNfsDriver } from './storage/nfs/nfs-driver.ts';
 import { createPoolFiles } from './storage/pool-files.ts';
-import { guardStorageDriver } from './storage/guard-driver.ts';
+import { withHungDiskGuard } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
 import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
-import { fillFromDirectory, type Filling } from './transfer/fill-from-directory.ts';
-import { receiveFromPeer, type PeerReception } from './transfer/peer-rsync.ts';
+import { fillFromDirectory, type DirectoryCopyRequest } from './transfer/fill-from-directory.ts';
+import { receiveFromPeer, type PeerReceiveOptions } from './transfer/peer-rsync.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
-import { joinDrivers } from './instance/join-drivers.ts';
+import { combineInstanceDrivers } from './instance/combine-instance-drivers.ts';
 import { cgroupBaseOf, listCgroupRoots } from './cgroup/cgroup-places.ts';
 import { MemberCgroup } from './cgroup/member-cgroup.ts';
 import {
   createAcceleratorFinder,
-  findMachineLack,
+  findVmUnsupportedReason,
   probeAccelerator,
 } from './instance/qemu/find-accelerator.ts';
 import type { Accelerator } from './instance/qemu/cpu/cpu-model.ts';
@@ -91,7 +91,7 @@ export interface Host {
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
   /** Returns the accelerator for VMs, or undefined if VMs cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
-  readonly guard: Guard;
+  readonly guard: LeaseWatchdog;
   readonly imageStore: ImageStore;
   /** Compresses images. Absent where instances are simulated. */
   readonly compress?: Compress;
@@ -110,26 +110,26 @@ export interface Host {
   readonly encryption?: HostEncryption;
   /** Reads the host's settings for the Member's status. Absent where instances are simulated. */
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
-  readonly places: HostPlaces;
+  readonly places: HostAgentPaths;
   /** Guards host paths against symlinks that instances have created. Absent where instances are simulated. */
   readonly paths?: HostPaths;
   /** Copies a host directory into a volume. Absent where volumes have no files. */
-  readonly fill?: (filling: Filling, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
+  readonly fill?: (filling: DirectoryCopyRequest, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
   /** Receives a volume by rsync from a peer outside the cluster. Absent where volumes have no files. */
-  readonly receiveFromPeer?: (reception: PeerReception, signal: AbortSignal) => AsyncIterable<Buffer>;
+  readonly receiveFromPeer?: (reception: PeerReceiveOptions, signal: AbortSignal) => AsyncIterable<Buffer>;
   /** The allocator of the volumes' user ID ranges. Absent where volumes have no owners. */
-  readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
+  readonly ids?: Pick<IdRangeAllocator, 'hold' | 'release' | 'share'>;
 }
 
 /** Creates the production host. Throws a descriptive error if the host lacks a prerequisite for containers. */
 export async function createHost(deps: HostDeps): Promise<Host> {
   const { commands, clock, dataDir, lxcfsDirectory = findLxcfsDirectory() } = deps;
   const lxcHost = await readInstanceHost();
-  const places = await makePlaces(dataDir);
+  const places = await createAgentDirectories(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
   // Errors are ignored: a leftover temporary file is harmless, and must not prevent the agent from starting.
-  await Promise.allSettled([places.networks, places.ports, places.records].map(removeDrafts));
+  await Promise.allSettled([places.networks, places.ports, places.records].map(removeStaleTempFiles));
   const pulls = await listDirectory(places.pulls);
   await Promise.allSettled(pulls.map((name) => removePullWorkspace(commands, join(places.pulls, name))));
   const ids = createIdBook(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
@@ -163,14 +163,14 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     ids,
     fill: (...given) => fillFromDirectory(trees, ...given),
     receiveFromPeer: (...given) => receiveFromPeer(trees, ...given),
-    guard: createProcessGuard({ commands, clock, directory: places.instances }),
+    guard: createWatchdogProcess({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     bgp: new BgpSpeaker(commands, clock, places),
     findObstacles: createObstacleFinder(commands, clock),
     zones: new ZoneServer(commands, clock, places.zones),
     storage: {
-      btrfs: guardStorageDriver(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
-      ceph: guardStorageDriver(
+      btrfs: withHungDiskGuard(createBtrfsDriver({ ...trees, directory: places.pools }), clock),
+      ceph: withHungDiskGuard(
         createCephDriver({
           ...trees,
           directory: places.pools,
@@ -178,10 +178,10 @@ export async function createHost(deps: HostDeps): Promise<Host> {
         }),
         clock,
       ),
-      cephfs: guardStorageDriver(createCephfsDriver({ ...trees, directory: places.pools }), clock),
-      dir: guardStorageDriver(createDirDriver({ ...trees, directory: places.pools }), clock),
-      lvm: guardStorageDriver(createLvmDriver({ ...trees, directory: places.pools }), clock),
-      nfs: guardStorageDriver(
+      cephfs: withHungDiskGuard(createCephfsDriver({ ...trees, directory: places.pools }), clock),
+      dir: withHungDiskGuard(createDirDriver({ ...trees, directory: places.pools }), clock),
+      lvm: withHungDiskGuard(createLvmDriver({ ...trees, directory: places.pools }), clock),
+      nfs: withHungDiskGuard(
         createNfsDriver({
           ...trees,
           directory: places.pools,
@@ -189,7 +189,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
         }),
         clock,
       ),
-      zfs: guardStorageDriver(createZfsDriver({ ...trees, directory: places.pools }), clock),
+      zfs: withHungDiskGuard(createZfsDriver({ ...trees, directory: places.pools }), clock),
     },
     ceph: new CephHost({ commands, clock, directory: places.ceph }),
     ovn,
@@ -204,7 +204,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
         portsDirectory: places.ports,
       }),
     },
-    instances: joinDrivers(
+    instances: combineInstanceDrivers(
       await createLxcDriver({ ...ofBoth, lxcfsDirectory, directory: places.instances }),
       await createQemuDriver({
         ...ofBoth,
@@ -213,6 +213,6 @@ export async function createHost(deps: HostDeps): Promise<Host> {
         findAccelerator: accelerator,
       }),
     ),
-    findAccelerator: async () => (findMachineLack() === undefined ? accelerator() : undefined),
+    findAccelerator: async () => (findVmUnsupportedReason() === undefined ? accelerator() : undefined),
   };
 }

@@ -38,7 +38,7 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
  * range, as volumes of earlier releases do. The lower half is used first, and then the upper half from its
  * start, so that large maps find consecutive slices there.
  */
-export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>): IdMap {
+export function chooseIdRange(all: IdMap, seed: string, taken: ReadonlySet<number>): IdMap {
   const parts = Math.floor(all.count / minIdCount) - 1;
   if (parts < 1) return all;
   const lower = Math.max(1, Math.floor(parts / 2));
@@ -54,7 +54,7 @@ export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>):
  * Chooses consecutive free slices for at least `count` IDs. They come from the upper half of the range, so that
  * large maps cannot take so many that two ordinary containers have to share a slice.
  */
-export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<number>): IdMap {
+export function chooseLargeIdRange(all: IdMap, count: number, taken: ReadonlySet<number>): IdMap {
   const wanted = roundIdCount(count) / minIdCount;
   const parts = Math.floor(all.count / minIdCount);
   let free = 0;
@@ -75,18 +75,18 @@ export function roundIdCount(count = minIdCount): number {
 }
 
 /** Returns the group owner for a volume's directory: the first ID of its last slice, which encodes the volume's ID count. */
-export function groupOfIds({ base, count }: IdMap): number {
+export function ownerGidOfIdRange({ base, count }: IdMap): number {
   return count > maxIds ? base : base + (Math.floor(count / minIdCount) - 1) * minIdCount;
 }
 
-/** The inverse of `groupOfIds`. */
-export function countIds(owner: number, group: number): number {
+/** The inverse of `ownerGidOfIdRange`. */
+export function idCountFromOwnerGid(owner: number, group: number): number {
   const count = group - owner + minIdCount;
   return count > minIdCount && count <= maxIds && count % minIdCount === 0 ? count : minIdCount;
 }
 
 /** Returns the ID map of a volume whose directory has this owner: `count` IDs from the start of the owner's slice. */
-export function idsOfOwner(all: IdMap, owner: number, count = minIdCount): IdMap {
+export function idMapFromOwner(all: IdMap, owner: number, count = minIdCount): IdMap {
   const part = Math.floor((owner - all.base) / minIdCount);
   const isPart = part > 0 && part * minIdCount + count <= all.count;
   return isPart ? { base: all.base + part * minIdCount, count } : all;

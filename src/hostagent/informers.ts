@@ -21,18 +21,18 @@ import {
 } from '../api/generated/resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { listDiscards } from '../api/healing/strays.ts';
+import { listStrayIdsToDiscard } from '../api/healing/strays.ts';
 import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { readReplicaState } from '../api/link/replica.ts';
 import { formatKey, keyOf, type Resource, keyInNamespaceOf } from '../api/resource.ts';
 import type { InformerOptions } from '../runtime/create-informer.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
 import type { AgentTools } from './agent-tools.ts';
-import { listConcernedNetworks } from './instance/spec/network-ports.ts';
-import { concernsPartOf } from './member-part-agent.ts';
-import { concernsHost } from './member/member-agent.ts';
+import { listAffectedNetworks } from './instance/spec/network-ports.ts';
+import { changeAffectsMember } from './member-part-agent.ts';
+import { changeAffectsHost } from './member/member-agent.ts';
 
 /** Creates a new informer on each call. The agent starts it. */
 export type InformerFactory = <T extends KubernetesObject>(
@@ -74,10 +74,10 @@ export function createInformers(createInformer: InformerFactory, memberName: str
 }
 
 /** Builds the key streams that requeue an instance, volume, network or the Member when a related object changes. */
-export function followRelations(informers: AgentInformers, { clock, memberName }: AgentTools) {
+export function buildRelatedKeyStreams(informers: AgentInformers, { clock, memberName }: AgentTools) {
   const { arriving, arrivingVolumes, leaving, clusters, instances, networks, ports } = informers;
   const { members, namespaces, snapshots, volumes } = informers;
-  const concernsThis = concernsPartOf(memberName);
+  const concernsThis = changeAffectsMember(memberName);
   const onChangeOf = <T extends KubernetesObject>(
     changed: Informer<T>,
     own: Informer<KubernetesObject>,
@@ -103,7 +103,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
       ),
       ownKeys(arriving, ({ after }) => after?.status?.member !== memberName),
       ownKeys(leaving, ({ after }) => after?.status?.member !== memberName),
-      onChangeOf(clusters, instances, isOtherSpec),
+      onChangeOf(clusters, instances, hasSpecChanged),
       onChangeOf(
         namespaces,
         instances,
@@ -130,18 +130,18 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
     networkKeys: mergeKeys(
       ownKeys(networks, concernsThis),
       relatedKeys(clusters, (change) =>
-        isOtherSpec(change)
+        hasSpecChanged(change)
           ? networks
               .list()
               .filter(({ spec }) => spec.raw !== undefined)
               .map(keyOf)
           : [],
       ),
-      relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
+      relatedKeys(ports, (change) => listAffectedNetworks(change, memberName), { quietMs, clock }),
     ),
     // The Member is requeued with networks, because a bridge that is still being created looks like one of the host's own.
     memberKeys: mergeKeys(
-      ownKeys(members, concernsHost),
+      ownKeys(members, changeAffectsHost),
       relatedKeys(clusters, ({ before, after }) =>
         before?.status?.upgradeHold?.level === after?.status?.upgradeHold?.level ? [] : [memberName],
       ),
@@ -151,5 +151,5 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
 }
 
 function hasOtherDiscards(before: Member | undefined, after: Member | undefined): boolean {
-  return listDiscards(before).join() !== listDiscards(after).join();
+  return listStrayIdsToDiscard(before).join() !== listStrayIdsToDiscard(after).join();
 }

@@ -3,12 +3,12 @@ import type { Resource } from '../api/resource.ts';
 import { isApiError } from '../api/api-error.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { differsIn } from '../runtime/what-changed.ts';
+import { createChangePredicate } from '../runtime/what-changed.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import type { AgentTools, Reconcilable, Reconcile } from './agent-tools.ts';
 import { HostError, isHostError } from './exec/host-error.ts';
 import type { RecordStore } from './record-store.ts';
-import { reportEntry } from './report-entry.ts';
+import { reportMemberStatusEntry } from './report-member-status-entry.ts';
 
 /** One member's entry in the status of a pool or network. */
 export interface MemberPart {
@@ -28,7 +28,7 @@ interface Recorded {
 }
 
 /** The differences between pools and networks, which every member creates locally. */
-export interface PartKind<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
+export interface PerMemberResourceKind<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
   readonly records: RecordStore<Rec>;
@@ -51,15 +51,15 @@ export function createMemberPartAgent<
   T extends WithMemberParts<Part>,
   Part extends MemberPart,
   Rec extends Recorded,
->(tools: AgentTools, kind: PartKind<T, Part, Rec>): Reconcile {
+>(tools: AgentTools, kind: PerMemberResourceKind<T, Part, Rec>): Reconcile {
   return new MemberPartAgent(tools, kind).reconcile;
 }
 
 class MemberPartAgent<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
   readonly #tools: AgentTools;
-  readonly #kind: PartKind<T, Part, Rec>;
+  readonly #kind: PerMemberResourceKind<T, Part, Rec>;
 
-  constructor(tools: AgentTools, kind: PartKind<T, Part, Rec>) {
+  constructor(tools: AgentTools, kind: PerMemberResourceKind<T, Part, Rec>) {
     this.#tools = tools;
     this.#kind = kind;
   }
@@ -175,7 +175,7 @@ class MemberPartAgent<T extends WithMemberParts<Part>, Part extends MemberPart, 
 
   async #report(stored: T, part: Part | undefined, signal: AbortSignal): Promise<void> {
     const entry = part && { ...part, observedGeneration: stored.metadata.generation };
-    await reportEntry(this.#tools, this.#kind.resource, stored, entry, signal);
+    await reportMemberStatusEntry(this.#tools, this.#kind.resource, stored, entry, signal);
   }
 }
 
@@ -189,13 +189,13 @@ function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown):
  * Returns a filter for the changes that concern this member. The other members' entries in the status do
  * not, and they change often in a large cluster.
  */
-export function concernsPartOf(memberName: string) {
-  return differsIn((object: WithMemberParts<{ readonly name: string }>) => whatMatters(object, memberName));
+export function changeAffectsMember(memberName: string) {
+  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) => whatMatters(object, memberName));
 }
 
 /** Returns a filter for the changes that concern this member's instances, of which there may be a thousand. */
-export function concernsInstancesOn(memberName: string) {
-  return differsIn((object: WithMemberParts<{ readonly name: string }>) => whatServes(object, memberName));
+export function changeAffectsInstancesOn(memberName: string) {
+  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) => whatServes(object, memberName));
 }
 
 function whatMatters(object: WithMemberParts<{ readonly name: string }>, memberName: string) {

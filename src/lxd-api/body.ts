@@ -2,12 +2,12 @@ import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream/promises';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { findJsonExcess } from '../base/json-limits.ts';
+import { findJsonLimitViolation } from '../base/json-limits.ts';
 import { isJsonObject, ownProperty, parseJson, type JsonObject } from '../base/json-object.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { maxFileBytes } from '../documents/limits.ts';
-import type { LxdDevices, Values } from '../lxd/lxd-objects.ts';
-import { limitField } from './limit-field.ts';
+import type { LxdDevices, LxdConfigMap } from '../lxd/lxd-objects.ts';
+import { checkFieldSize } from './check-field-size.ts';
 import { LxdError } from './reply.ts';
 
 const bodyMs = 30_000;
@@ -41,7 +41,7 @@ export class Body {
     return this.#take(name, 'a list of strings', isTexts);
   }
 
-  values(name: string): Values | undefined {
+  values(name: string): LxdConfigMap | undefined {
     return this.#take(name, 'a map of strings', isValues);
   }
 
@@ -65,14 +65,14 @@ export class Body {
   finish(readOnly: readonly string[] = []): void {
     for (const [name, value] of Object.entries(this.json)) {
       if (!isUnset(value) && !this.#asked.has(name) && !readOnly.includes(name))
-        throw new LxdError(400, `The field "${briefLine(name, 80)}" is not supported by Muster`);
+        throw new LxdError(400, `The field "${sanitizeAndTruncateLine(name, 80)}" is not supported by Muster`);
     }
   }
 
   #take<T>(name: string, expected: string, isRight: (value: unknown) => value is T): T | undefined {
     this.#asked.add(name);
     const value = ownProperty(this.json, name) ?? undefined;
-    limitField(name, value);
+    checkFieldSize(name, value);
     if (value === undefined || isRight(value)) return value;
     throw new LxdError(400, `The field "${name}" must be ${expected}`);
   }
@@ -83,7 +83,7 @@ function isUnset(value: unknown): boolean {
   return !value || (typeof value === 'object' && Object.values(value).every(isUnset));
 }
 
-function isValues(value: unknown): value is Values {
+function isValues(value: unknown): value is LxdConfigMap {
   return (
     isJsonObject(value) &&
     Object.entries(value).every(([key, one]) => typeof one === 'string' && key !== '__proto__')
@@ -97,7 +97,7 @@ export async function readBody(
   readBytes = () => readWithinLimits(request, clock),
 ): Promise<Body> {
   const text = (await readBytes()).toString();
-  const excess = findJsonExcess(text);
+  const excess = findJsonLimitViolation(text);
   if (excess !== undefined) throw new LxdError(413, `The request body ${excess}`);
   const json = parseJson(text);
   if (isJsonObject(json)) return new Body(json);

@@ -93,7 +93,7 @@ export interface Call extends Client {
   /** Registers a cleanup that runs if the request or its operation fails. */
   readonly onFailure: (cleanUp: (call: Call) => Promise<void>) => void;
   /** Starts work that outlives the request. `run` gets a `Call` whose signal aborts if the operation is cancelled. */
-  readonly startOperation: (order: OperationOrder) => Reply;
+  readonly startOperation: (order: StartOperationOptions) => Reply;
 }
 
 export interface Route {
@@ -134,7 +134,7 @@ export interface LxdOperation {
   readonly location: string;
 }
 
-export interface OperationOrder {
+export interface StartOperationOptions {
   readonly description: string;
   /** Paths by kind, such as `{ instances: ['/1.0/instances/web'] }`. */
   readonly resources?: Readonly<Record<string, readonly string[]>>;
@@ -153,12 +153,12 @@ export interface OperationOrder {
   ) => Promise<JsonObject | undefined> | Promise<void>;
 }
 
-export interface Tracked {
+export interface TrackedOperation {
   /** The key that identifies the caller who started the operation, from `keyOfCaller`. */
   readonly owner: string;
   readonly project: string;
-  readonly connect: OperationOrder['connect'];
-  readonly lend?: OperationOrder['lend'];
+  readonly connect: StartOperationOptions['connect'];
+  readonly lend?: StartOperationOptions['lend'];
   /** Checks that the owner's credential is still valid. Set only if the operation's secrets work without a certificate. */
   readonly isOwnerValid: (() => Promise<boolean>) | undefined;
   readonly cancel: () => void;
@@ -168,12 +168,12 @@ export interface Tracked {
 
 /** Shows a caller only the operations that they may see. */
 export interface OperationRegistry {
-  list(caller: Caller): readonly Tracked[];
-  find(caller: Caller, id: string): Tracked | undefined;
+  list(caller: Caller): readonly TrackedOperation[];
+  find(caller: Caller, id: string): TrackedOperation | undefined;
   /** For a caller whose only credential is one of the operation's secrets, which `connect` verifies. */
-  findOfAnybody(id: string): Tracked | undefined;
+  findOfAnybody(id: string): TrackedOperation | undefined;
   /** Returns a function that unsubscribes. */
-  subscribe(caller: Caller, changed: (tracked: Tracked) => void): () => void;
+  subscribe(caller: Caller, changed: (tracked: TrackedOperation) => void): () => void;
 }
 
 export const anonymousName = 'system:anonymous';

@@ -1,9 +1,9 @@
 import { toLxdName } from '../api/formats/lxd-name.ts';
 import { defaultNamespace } from '../api/names.ts';
-import { createPacer } from '../base/pacer.ts';
+import { createEventLoopYielder } from '../base/pacer.ts';
 import { parseFilter } from '../lxd/views/parse-filter.ts';
 import type { Call } from './call.ts';
-import { formatJson, sync, type Reply } from './reply.ts';
+import { formatJson, syncResponse, type Reply } from './reply.ts';
 
 /** Returns `/1.0/SEGMENTS`, with `?project=` unless that is the default one. */
 export function pathOf(segments: readonly string[], project = defaultNamespace): string {
@@ -19,22 +19,22 @@ export async function replyWithList<T extends object>(
 ): Promise<Reply> {
   const filter = query.get('filter') ?? '';
   const passes = parseFilter(filter);
-  const pace = createPacer(clock);
+  const pace = createEventLoopYielder(clock);
   const chosen = [];
   for (const view of views) {
     if (passes(filter === '' ? view : (JSON.parse(formatJson(view)) as T))) chosen.push(view);
     await pace();
   }
-  return sync(recursion === 0 ? chosen.map(locate) : chosen);
+  return syncResponse(recursion === 0 ? chosen.map(locate) : chosen);
 }
 
-export function isSet({ query }: Pick<Call, 'query'>, name: string): boolean {
+export function isQueryFlagSet({ query }: Pick<Call, 'query'>, name: string): boolean {
   return /^(true|1|yes|on)$/i.test(query.get(name) ?? '');
 }
 
 /** With `?all-projects=true`, returns a call whose `listObjects` covers every project that the caller may see. */
 export function widenToAllProjects(call: Call): Call {
-  return isSet(call, 'all-projects') ? acrossProjects(call) : call;
+  return isQueryFlagSet(call, 'all-projects') ? acrossProjects(call) : call;
 }
 
 export function acrossProjects(call: Call): Call {

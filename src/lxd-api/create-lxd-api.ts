@@ -3,15 +3,15 @@ import { toObjectName } from '../api/formats/lxd-name.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import { discardUpload, readBody } from './body.ts';
 import { isTrusted, type Call, type Caller, type Route, type ServerFacts } from './call.ts';
 import { readProjectName } from './objects.ts';
 import { Operations } from './operations.ts';
-import { LxdError, notFound, sendError, sendReply, sync, toLxdError, type Reply } from './reply.ts';
-import { followSharing } from './resources/sharing.ts';
-import { groups } from './routes.ts';
+import { LxdError, notFound, sendError, sendReply, syncResponse, toLxdError, type Reply } from './reply.ts';
+import { redirectToDefaultProject } from './resources/sharing.ts';
+import { routeGroups } from './routes.ts';
 
 export interface LxdApiDeps {
   readonly server: ServerFacts;
@@ -29,7 +29,7 @@ export interface LxdApi {
 
 type Exchange = Pick<Call, 'caller' | 'request' | 'response'>;
 
-const routes = groups.flatMap((group) => group.routes);
+const routes = routeGroups.flatMap((group) => group.routes);
 
 interface Match extends Pick<Call, 'collection'> {
   readonly route: Route;
@@ -70,11 +70,11 @@ async function answer(
   const { request, response, caller } = exchange;
   const { method = '', url = '' } = request;
   const { pathname = '', searchParams: query = new URLSearchParams() } = URL.parse(`http://lxd${url}`) ?? {};
-  if (method === 'GET' && pathname === '/') return sync(['/1.0']);
+  if (method === 'GET' && pathname === '/') return syncResponse(['/1.0']);
   const found = findRoute(routes, method, pathname);
   if (!isTrusted(exchange) && found?.route.isPublic !== true) throw new LxdError(403, 'not authorized');
   if (found === undefined)
-    throw new LxdError(501, `${method} ${briefLine(pathname, 200)} is not supported by Muster`);
+    throw new LxdError(501, `${method} ${sanitizeAndTruncateLine(pathname, 200)} is not supported by Muster`);
   const { server, clock, stopping } = deps;
   const scope = readScope(query);
   const gone = new AbortController();
@@ -99,7 +99,7 @@ async function answer(
     server,
     clock,
     query,
-    groups,
+    groups: routeGroups,
     operations,
     endpoint,
     clusterApi,
@@ -119,7 +119,7 @@ async function answer(
     },
   };
   try {
-    return await found.route.handle(await followSharing(call, found.route)).catch(fail);
+    return await found.route.handle(await redirectToDefaultProject(call, found.route)).catch(fail);
   } finally {
     void Promise.all(started).then(() => clusterApi.close());
   }

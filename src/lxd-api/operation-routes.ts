@@ -1,9 +1,9 @@
 import { createDeadline } from '../base/deadline.ts';
 import { orAborted } from '../base/or-aborted.ts';
-import { isTrusted, type Call, type LxdOperation, type RouteGroup, type Tracked } from './call.ts';
-import { isSet } from './collection.ts';
+import { isTrusted, type Call, type LxdOperation, type RouteGroup, type TrackedOperation } from './call.ts';
+import { isQueryFlagSet } from './collection.ts';
 import { serveEvents } from './events.ts';
-import { LxdError, notFound, sync, type Reply } from './reply.ts';
+import { LxdError, notFound, syncResponse, type Reply } from './reply.ts';
 
 /** Bounds a wait without a timeout. An interactive session may really last that long. */
 const longestWaitSeconds = 7 * 24 * 3_600;
@@ -24,7 +24,7 @@ export const operationRoutes: RouteGroup = {
     {
       method: 'GET',
       path: '/operations/:id',
-      handle: async (call) => sync(findTracked(call)?.shown ?? (await getToken(call)).token),
+      handle: async (call) => syncResponse(findTracked(call)?.shown ?? (await getToken(call)).token),
     },
     { method: 'DELETE', path: '/operations/:id', handle: cancelOperation },
     { method: 'GET', path: '/operations/:id/wait', handle: waitForOperation },
@@ -32,7 +32,7 @@ export const operationRoutes: RouteGroup = {
   ],
 };
 
-function findTracked({ operations, caller, param }: Call): Tracked | undefined {
+function findTracked({ operations, caller, param }: Call): TrackedOperation | undefined {
   return operations.find(caller, param('id'));
 }
 
@@ -42,12 +42,12 @@ async function listOperations(call: Call): Promise<Reply> {
   );
   const own = call.operations
     .list(call.caller)
-    .filter(({ project }) => project === call.namespace || isSet(call, 'all-projects'));
+    .filter(({ project }) => project === call.namespace || isQueryFlagSet(call, 'all-projects'));
   const byStatus = Map.groupBy([...own.map(({ shown }) => shown), ...tokens.flat()], ({ status }) =>
     status.toLowerCase(),
   );
   const show = (one: LxdOperation): unknown => (call.recursion === 0 ? `/1.0/operations/${one.id}` : one);
-  return sync(Object.fromEntries([...byStatus].map(([status, all]) => [status, all.map(show)])));
+  return syncResponse(Object.fromEntries([...byStatus].map(([status, all]) => [status, all.map(show)])));
 }
 
 async function getToken(
@@ -68,7 +68,7 @@ async function cancelOperation(call: Call): Promise<Reply> {
     throw new LxdError(400, 'Only running operations can be cancelled');
   else if (tracked.shown.may_cancel) tracked.cancel();
   else throw new LxdError(400, "This operation can't be cancelled");
-  return sync();
+  return syncResponse();
 }
 
 /** After the timeout, replies with the operation as it is. */
@@ -76,15 +76,15 @@ async function waitForOperation(call: Call): Promise<Reply> {
   const text = call.query.get('timeout') || '-1';
   if (!/^-?\d{1,9}$/.test(text)) throw new LxdError(400, 'The timeout must be a number of seconds');
   const tracked = findTracked(call);
-  if (tracked === undefined) return sync((await getToken(call)).token);
+  if (tracked === undefined) return syncResponse((await getToken(call)).token);
   const seconds = text.startsWith('-') ? longestWaitSeconds : Math.min(Number(text), longestWaitSeconds);
   using deadline = createDeadline(call.clock, seconds * 1_000, 'waiting for the operation', call.signal);
   await orAborted(tracked.finished, deadline.signal).catch(() => undefined);
-  return sync(tracked.shown);
+  return syncResponse(tracked.shown);
 }
 
 /** pylxd sends no certificate with its websockets. The secret then stands for the owner, while the owner's credential is valid. */
-export async function findBySecret({ operations, caller }: Call, id: string): Promise<Tracked> {
+export async function findBySecret({ operations, caller }: Call, id: string): Promise<TrackedOperation> {
   const tracked = operations.findOfAnybody(id);
   if (tracked?.isOwnerValid === undefined || !(await tracked.isOwnerValid()))
     throw new LxdError(403, 'not authorized');

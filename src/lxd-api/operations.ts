@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mastersGroup } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
-import { Counts } from '../base/counts.ts';
+import { KeyedCounters } from '../base/counts.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { JsonObject } from '../base/json-object.ts';
 import {
@@ -9,9 +9,9 @@ import {
   type Call,
   type Caller,
   type LxdOperation,
-  type OperationOrder,
+  type StartOperationOptions,
   type OperationRegistry,
-  type Tracked,
+  type TrackedOperation,
 } from './call.ts';
 import { LxdError } from './reply.ts';
 
@@ -44,20 +44,20 @@ interface Expiry {
 export class Operations implements OperationRegistry {
   readonly #clock: Clock;
   readonly #location: string;
-  readonly #all = new Map<string, Tracked>();
+  readonly #all = new Map<string, TrackedOperation>();
   /** When each finished operation is dropped, oldest first. */
   readonly #expiries = new Map<string, Expiry>();
   /** How much each project's finished operations count toward the limit. */
-  readonly #finishedUnits = new Counts();
-  readonly #runningUnits = new Counts();
-  readonly #listeners = new Set<(tracked: Tracked) => void>();
+  readonly #finishedUnits = new KeyedCounters();
+  readonly #runningUnits = new KeyedCounters();
+  readonly #listeners = new Set<(tracked: TrackedOperation) => void>();
 
   constructor(clock: Clock, location: string) {
     this.#clock = clock;
     this.#location = location;
   }
 
-  start(call: Call, order: OperationOrder): Tracked {
+  start(call: Call, order: StartOperationOptions): TrackedOperation {
     const owner = keyOfCaller(call.caller);
     if (this.#runningUnits.of(owner) >= maxRunningPerCaller)
       throw new LxdError(429, 'You have too many running operations on this member; wait for some to finish');
@@ -84,7 +84,7 @@ export class Operations implements OperationRegistry {
         this.#runningUnits.change(owner, -units);
       }
     };
-    const tracked: Tracked = {
+    const tracked: TrackedOperation = {
       owner,
       project: call.namespace,
       connect: order.connect,
@@ -100,22 +100,22 @@ export class Operations implements OperationRegistry {
     return tracked;
   }
 
-  list(caller: Caller): readonly Tracked[] {
+  list(caller: Caller): readonly TrackedOperation[] {
     this.#forgetOld();
     return [...this.#all.values()].filter((tracked) => maySee(caller, tracked));
   }
 
-  find(caller: Caller, id: string): Tracked | undefined {
+  find(caller: Caller, id: string): TrackedOperation | undefined {
     const tracked = this.#all.get(id);
     return tracked !== undefined && maySee(caller, tracked) ? tracked : undefined;
   }
 
-  findOfAnybody(id: string): Tracked | undefined {
+  findOfAnybody(id: string): TrackedOperation | undefined {
     return this.#all.get(id);
   }
 
-  subscribe(caller: Caller, changed: (tracked: Tracked) => void): () => void {
-    const listener = (tracked: Tracked): void => {
+  subscribe(caller: Caller, changed: (tracked: TrackedOperation) => void): () => void {
+    const listener = (tracked: TrackedOperation): void => {
       if (maySee(caller, tracked)) changed(tracked);
     };
     this.#listeners.add(listener);
@@ -129,7 +129,7 @@ export class Operations implements OperationRegistry {
     mayCancel = false,
     connect,
     lend,
-  }: OperationOrder): LxdOperation {
+  }: StartOperationOptions): LxdOperation {
     const now = new Date(this.#clock.now()).toISOString();
     return {
       id: randomUUID(),
@@ -147,7 +147,7 @@ export class Operations implements OperationRegistry {
     };
   }
 
-  #finish(tracked: Tracked, status: keyof typeof codes, fields: Partial<LxdOperation>): void {
+  #finish(tracked: TrackedOperation, status: keyof typeof codes, fields: Partial<LxdOperation>): void {
     this.#update(tracked, { ...fields, status, status_code: codes[status], may_cancel: false });
     const { owner, project, shown } = tracked;
     // Drop the functions of the running operation: they retain its request, body and connection.
@@ -158,7 +158,7 @@ export class Operations implements OperationRegistry {
     this.#forgetOld();
   }
 
-  #update(tracked: Tracked, fields: Partial<LxdOperation>): void {
+  #update(tracked: TrackedOperation, fields: Partial<LxdOperation>): void {
     tracked.shown = { ...tracked.shown, ...fields, updated_at: new Date(this.#clock.now()).toISOString() };
     for (const listener of this.#listeners) listener(tracked);
   }
@@ -181,6 +181,6 @@ function countUnits(shown: LxdOperation): number {
 }
 
 /** Only the owner and administrators may see an operation: it holds its websockets' secrets, and runs as its owner. */
-function maySee(caller: Caller, { owner }: Tracked): boolean {
+function maySee(caller: Caller, { owner }: TrackedOperation): boolean {
   return keyOfCaller(caller) === owner || caller.groups.includes(mastersGroup);
 }

@@ -5,7 +5,7 @@ import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { admitsNamespace } from '../api/network/network.ts';
 import type { Call } from './call.ts';
-import { isSet, listPossibleProjects } from './collection.ts';
+import { isQueryFlagSet, listPossibleProjects } from './collection.ts';
 import { findObject } from './objects.ts';
 import { LxdError } from './reply.ts';
 import type { RestrictionSpec } from '../api/generated/restriction.ts';
@@ -51,7 +51,7 @@ export async function listUsablePools(call: Call): Promise<readonly StoragePool[
 async function readAskedProjects(call: Call) {
   const own = (await findOwnNamespaces(call)).map(({ metadata }) => metadata.name);
   const isOwn = own.includes(call.namespace);
-  const isForAll = isSet(call, 'all-projects') || (!isOwn && call.namespace === defaultNamespace);
+  const isForAll = isQueryFlagSet(call, 'all-projects') || (!isOwn && call.namespace === defaultNamespace);
   if (isForAll ? own.length === 0 : !isOwn)
     throw new LxdError(403, `User does not have permission for project "${call.namespace}"`);
   const names = isForAll ? own : [call.namespace];

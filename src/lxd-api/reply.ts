@@ -23,11 +23,11 @@ export class LxdError extends Error {
   }
 }
 
-export function sync(metadata: unknown = {}, etag?: string): Reply {
+export function syncResponse(metadata: unknown = {}, etag?: string): Reply {
   return { code: 200, metadata, ...(etag !== undefined && { headers: { etag: `"${etag}"` } }) };
 }
 
-export function created(location: string): Reply {
+export function createdResponse(location: string): Reply {
   return { code: 201, metadata: null, headers: { location } };
 }
 

@@ -14,7 +14,7 @@ import { volumeRoutes } from './resources/volumes/volume-routes.ts';
 import { serverRoutes } from './server-routes.ts';
 import { streamRoutes } from './streams/stream-routes.ts';
 
-export const groups: readonly RouteGroup[] = [
+export const routeGroups: readonly RouteGroup[] = [
   serverRoutes,
   operationRoutes,
   instanceRoutes,

@@ -4,7 +4,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { transfers } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import type { Transfer, TransferSpec } from '../api/generated/transfer.ts';
-import { referToTarget } from '../api/operation.ts';
+import { buildTargetReference } from '../api/operation.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { waitFor, waitUntil } from '../runtime/wait-for.ts';
 import type { Call } from './call.ts';
@@ -25,7 +25,7 @@ export async function startTransfer(
   annotations?: Record<string, string>,
 ): Promise<CopyJob> {
   const name = `${source.metadata.name.slice(0, 50)}-${randomBytes(3).toString('hex')}`;
-  const spec = { ...wanted, of: referToTarget(source) };
+  const spec = { ...wanted, of: buildTargetReference(source) };
   const metadata = { name, namespace: source.metadata.namespace ?? '', ...(annotations && { annotations }) };
   const created = await create(call, transfers, metadata, { spec });
   return {

@@ -9,12 +9,12 @@ import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
 import { isTrusted, type Call, type RouteGroup } from './call.ts';
 import { checkEtag, etagOf } from './etag.ts';
 import { findObject, getObject } from './objects.ts';
-import { sync, type Reply, LxdError } from './reply.ts';
+import { syncResponse, type Reply, LxdError } from './reply.ts';
 import { changeAddresses, memberAddressKey } from './resources/cluster/member-addresses.ts';
 import { changeOrRevert } from './resources/writes.ts';
 import { Body } from './body.ts';
 import { asText, type JsonObject } from '../base/json-object.ts';
-import { findPasswordProblem, trustPasswordPlace } from '../membership/client/trust-password.ts';
+import { findPasswordProblem, trustPasswordSecretRef } from '../membership/client/trust-password.ts';
 import { secrets } from '../api/builtin.ts';
 import { storeTrustPassword } from '../membership/client/store-trust-password.ts';
 
@@ -50,7 +50,7 @@ async function describeServer(call: Call): Promise<Reply> {
     public: false,
     auth_methods: ['tls'],
   };
-  if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
+  if (!isTrusted(call)) return syncResponse({ ...common, auth: 'untrusted' });
   const [cluster, member] = await Promise.all([
     findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')),
     findMember(call),
@@ -80,7 +80,7 @@ async function describeServer(call: Call): Promise<Reply> {
     muster_version: version,
   };
   const auth = { auth: 'trusted', auth_user_name: caller.name, auth_user_method: caller.protocol };
-  return sync({ config, ...common, ...auth, environment }, etagOf(config));
+  return syncResponse({ config, ...common, ...auth, environment }, etagOf(config));
 }
 
 /** Returns undefined if the caller may not read Members. A member that is starting may have none yet. */
@@ -97,7 +97,7 @@ async function showServer(
 ): Promise<Readonly<Record<string, string | true>>> {
   if (cluster === undefined) return {};
   const secret = await call.clusterApi
-    .get(secrets, trustPasswordPlace, call.signal)
+    .get(secrets, trustPasswordSecretRef, call.signal)
     .catch(ignoreReasons('Forbidden'));
   return {
     ...showConfig(clusterRules, cluster),
@@ -130,5 +130,5 @@ async function changeServer(call: Call): Promise<Reply> {
     await storeTrustPassword(call.clusterApi, asText(password), call.signal);
   // Turning HTTPS on changes the certificate, which a client may pin right after this reply.
   await call.server.describeHttps();
-  return sync();
+  return syncResponse();
 }

@@ -7,12 +7,12 @@ import type {
 } from '../api/generated/network-acl.ts';
 import type { Action, Direction } from '../api/policy/compiled-policy.ts';
 import type { Peer } from '../api/policy/peer-sets.ts';
-import { asObject, asText, knownOf } from '../base/json-object.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { asObject, asText, omitUndefined } from '../base/json-object.ts';
+import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { subnetsOfSpan } from '../base/net/address-ranges.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { KeyError } from './key-error.ts';
-import type { Values } from './lxd-objects.ts';
+import type { LxdConfigMap } from './lxd-objects.ts';
 import { readKeyValues } from './arguments/key-values.ts';
 import { splitList } from './arguments/split-list.ts';
 
@@ -41,13 +41,13 @@ export function readAclRule(
   if (unknownKey !== undefined)
     throw new KeyError(
       [unknownKey],
-      `a rule for ${direction} has no "${unknownKey}"; ${nameKnown(unknownKey, ruleKeys)}`,
+      `a rule for ${direction} has no "${unknownKey}"; ${suggestValidValues(unknownKey, ruleKeys)}`,
     );
   const read = <T>(key: string, parse: (word: string) => T): T[] | undefined =>
     values.has(key) ? splitList(values.get(key) ?? '').map(parse) : undefined;
   return {
     action: parseAction(values.get('action') ?? ''),
-    ...knownOf({
+    ...omitUndefined({
       description: values.get('description'),
       [field]: read(peerKey, parsePeer),
       ports: serviceKeys.some((one) => values.has(one)) ? parsePorts(values) : undefined,
@@ -62,11 +62,11 @@ export function readAclRule(
 export function formatAclRule(
   direction: Direction,
   rule: NetworkACLIngressRule & NetworkACLEgressRule,
-): readonly Values[] {
+): readonly LxdConfigMap[] {
   const { field, ownKey, peerKey } = sidesOf(direction);
   const state = rule.log === true ? 'logged' : 'enabled';
   return (rule.ports ?? [undefined]).map((one) =>
-    withoutEmpty({
+    withoutEmptyFields({
       action: rule.action.toLowerCase(),
       state: rule.disabled === true ? 'disabled' : state,
       description: rule.description,
@@ -82,7 +82,7 @@ export function formatAclRule(
 }
 
 /** Drops a rule's empty fields, which LXD's Go clients may send and which mean the same as absent ones. */
-export function withoutEmpty(values: unknown): Values {
+export function withoutEmptyFields(values: unknown): LxdConfigMap {
   const entries = Object.entries(asObject(values)).map(([key, value]) => [key, asText(value)] as const);
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));
 }

@@ -1,7 +1,7 @@
 import { acmeSettings } from '../api/cluster/acme.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { clientSecretKey, clusterKeys, refuseClientSecret } from './key-tables.ts';
 import { proxyKeys } from './proxy-keys.ts';
 import { patchConfig, readSetting, type ConfigRules } from './translate-config.ts';
@@ -12,7 +12,7 @@ export const settingRules: ConfigRules = {
   explain(key) {
     refuseClientSecret(key);
     const known = [...Object.keys(clusterKeys.keys), ...proxyKeys.keys(), 'core.trust_password'];
-    return `the cluster has no setting "${key}"; ${nameKnown(key, known)}`;
+    return `the cluster has no setting "${key}"; ${suggestValidValues(key, known)}`;
   },
 };
 

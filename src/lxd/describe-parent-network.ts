@@ -2,7 +2,7 @@ import type { Network } from '../api/generated/network.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { integer } from './key-tables.ts';
-import type { Values } from './lxd-objects.ts';
+import type { LxdConfigMap } from './lxd-objects.ts';
 
 type Spec = Network['spec'];
 
@@ -16,7 +16,7 @@ const types: ReadonlyMap<string, Spec['type']> = new Map([
 ] as const);
 
 /** Returns the Network that replaces a NIC's `nictype` and `parent`, with the grants that the NIC needs. */
-export function describeParentNetwork(device: Values, namespace: string, where: string): Spec {
+export function describeParentNetwork(device: LxdConfigMap, namespace: string, where: string): Spec {
   const { nictype = '', parent, vlan } = device;
   const type = types.get(nictype);
   if (type === undefined)
@@ -36,7 +36,7 @@ export function describeParentNetwork(device: Values, namespace: string, where: 
 }
 
 /** Returns the name that such a Network gets. */
-export function nameParentNetwork({ nictype = '', parent, vlan }: Values): string {
+export function nameParentNetwork({ nictype = '', parent, vlan }: LxdConfigMap): string {
   const words = [nictype, parent, vlan].filter((word) => word !== undefined).join('-');
   if (/^[a-z][a-z0-9.-]{0,13}[a-z0-9]$/.test(words)) return words;
   return `${nictype}-${sha256Hex(words).slice(0, 6)}`;
@@ -50,7 +50,7 @@ export function findParentNetwork(wanted: Spec, networks: ReadonlyMap<string, Sp
   )?.[0];
 }
 
-function grantTo(device: Values, type: Spec['type'], instances: string[]): Partial<Spec> {
+function grantTo(device: LxdConfigMap, type: Spec['type'], instances: string[]): Partial<Spec> {
   const listOf = (...keys: readonly string[]): string[] =>
     keys.flatMap((key) => device[key]?.match(/[^\s,]+/g) ?? []);
   const routes = (

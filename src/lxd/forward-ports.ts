@@ -1,13 +1,13 @@
 import type { NetworkForwardPort } from '../api/generated/network-forward.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { formatRange, parseRange, withoutEmpty } from './acl-rule.ts';
-import type { Values } from './lxd-objects.ts';
+import { formatRange, parseRange, withoutEmptyFields } from './acl-rule.ts';
+import type { LxdConfigMap } from './lxd-objects.ts';
 import { splitList } from './arguments/split-list.ts';
 
 const maxPairs = 1_000;
 
 /** Translates one entry of a forward's `ports`. LXD pairs the listen ports with as many target ports, or with one. */
-export function readForwardPorts(entry: Values): readonly NetworkForwardPort[] {
+export function readForwardPorts(entry: LxdConfigMap): readonly NetworkForwardPort[] {
   const { listen_port: listen = '', protocol, target_address: targetAddress, target_port: target } = entry;
   if (protocol !== 'tcp' && protocol !== 'udp')
     throw new UsageError('The protocol of a port must be tcp or udp');
@@ -24,8 +24,8 @@ export function readForwardPorts(entry: Values): readonly NetworkForwardPort[] {
   return ports.map((port, index) => ({ ...common, port, targetPort: targets[index] }));
 }
 
-export function formatForwardPort(port: NetworkForwardPort, usualTarget: string): Values {
-  return withoutEmpty({
+export function formatForwardPort(port: NetworkForwardPort, usualTarget: string): LxdConfigMap {
+  return withoutEmptyFields({
     protocol: (port.protocol ?? 'TCP').toLowerCase(),
     listen_port: formatRange(port),
     target_port: port.targetPort?.toString(),

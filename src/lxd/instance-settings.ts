@@ -2,7 +2,7 @@ import type { ProfileSpec } from '../api/generated/profile.ts';
 import { fieldOfConfigKey, findConfigProblems, instanceConfigPrefixes } from '../api/instance/config-keys.ts';
 import { valueAt } from '../base/json-object.ts';
 import { findRule, instanceKeys, profileKeys } from './key-tables.ts';
-import { listPaths, patchConfig, type ConfigRules, type Setting } from './translate-config.ts';
+import { listFieldPathsOfKey, patchConfig, type ConfigRules, type Setting } from './translate-config.ts';
 
 const needless = [
   'security\\.idmap\\.isolated=.*',
@@ -56,7 +56,7 @@ export function configPatchFor(
 
 /** Returns the value that `spec` itself has, as `lxc config get` does. */
 export function readConfigKey(spec: ProfileSpec, key: string): string {
-  const value = listPaths(instanceRules, key)
+  const value = listFieldPathsOfKey(instanceRules, key)
     .map((path) => valueAt(spec, path))
     .find((found) => found !== undefined);
   const format = findRule(instanceKeys, key)?.format;

@@ -35,13 +35,13 @@ const listMapRules = memoize((keys: KeyTable['keys']) =>
   ),
 );
 
-export function isOlderKey(key: string): boolean {
+export function isLegacyKey(key: string): boolean {
   return Object.hasOwn(olderKeys, key);
 }
 
 /** Puts LXD's older keys first, so that the newer key for the same field is applied later, and wins. */
-export function inKeyOrder<T extends readonly [string, unknown]>(entries: Iterable<T>): readonly T[] {
-  const isOlder = ([key]: T): number => Number(isOlderKey(key));
+export function sortLegacyKeysFirst<T extends readonly [string, unknown]>(entries: Iterable<T>): readonly T[] {
+  const isOlder = ([key]: T): number => Number(isLegacyKey(key));
   return [...entries].toSorted((a, b) => isOlder(b) - isOlder(a));
 }
 

@@ -1,15 +1,15 @@
 // The objects of LXD and Incus, as their API and their backups have them. Only the fields that Muster reads.
 
-export type Values = Readonly<Record<string, string>>;
-export type LxdDevices = Readonly<Record<string, Values>>;
+export type LxdConfigMap = Readonly<Record<string, string>>;
+export type LxdDevices = Readonly<Record<string, LxdConfigMap>>;
 
-export interface Described {
+export interface LxdObjectBase {
   readonly name: string;
   readonly description?: string | undefined;
-  readonly config?: Values | null | undefined;
+  readonly config?: LxdConfigMap | null | undefined;
 }
 
-export interface LxdProfile extends Described {
+export interface LxdProfile extends LxdObjectBase {
   readonly devices?: LxdDevices | null | undefined;
 }
 
@@ -18,7 +18,7 @@ export interface LxdInstance extends LxdProfile {
   readonly architecture?: string | undefined;
   readonly ephemeral?: boolean | undefined;
   readonly profiles?: readonly string[] | null | undefined;
-  readonly expanded_config?: Values | null | undefined;
+  readonly expanded_config?: LxdConfigMap | null | undefined;
   readonly expanded_devices?: LxdDevices | null | undefined;
   readonly status?: string | undefined;
   /** The instance's member, or `none` outside a cluster. */
@@ -26,7 +26,7 @@ export interface LxdInstance extends LxdProfile {
   readonly last_used_at?: string | undefined;
 }
 
-export interface LxdVolume extends Described {
+export interface LxdVolume extends LxdObjectBase {
   readonly type?: string | undefined;
   readonly content_type?: string | undefined;
   /** The API paths of the objects that use this object. */
@@ -35,15 +35,15 @@ export interface LxdVolume extends Described {
 }
 
 /** A snapshot of an instance or volume. Its name may start with the parent's name and a slash. */
-export interface LxdSnapshot extends Described {
+export interface LxdSnapshot extends LxdObjectBase {
   readonly created_at?: string | undefined;
   readonly expires_at?: string | null | undefined;
   readonly stateful?: boolean | undefined;
 }
 
 /** An object with member-specific settings. */
-export interface PerMember extends Described {
-  readonly memberConfigs: Readonly<Record<string, Values>>;
+export interface PerMember extends LxdObjectBase {
+  readonly memberConfigs: Readonly<Record<string, LxdConfigMap>>;
 }
 
 export interface LxdPool extends PerMember {
@@ -55,9 +55,9 @@ export interface LxdNetwork extends PerMember {
   readonly managed?: boolean | undefined;
 }
 
-export interface LxdAcl extends Described {
-  readonly ingress?: readonly Values[] | null | undefined;
-  readonly egress?: readonly Values[] | null | undefined;
+export interface LxdAcl extends LxdObjectBase {
+  readonly ingress?: readonly LxdConfigMap[] | null | undefined;
+  readonly egress?: readonly LxdConfigMap[] | null | undefined;
 }
 
 export interface LxdImage {
@@ -65,7 +65,7 @@ export interface LxdImage {
   readonly type?: string | undefined;
   readonly cached?: boolean | undefined;
   readonly aliases?: readonly { readonly name: string }[] | null | undefined;
-  readonly properties?: Values | null | undefined;
+  readonly properties?: LxdConfigMap | null | undefined;
 }
 
 export interface Translation<Spec> {

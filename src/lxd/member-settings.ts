@@ -1,7 +1,7 @@
 import { memberSettings } from '../api/defaults.ts';
 import type { Member, MemberSpec } from '../api/generated/member.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { suggestValidValues } from '../base/suggest-valid-values.ts';
 
 /** A merge patch of the spec: null restores a field's default. */
 export type MemberChange = { readonly [K in keyof MemberSpec]?: MemberSpec[K] | null };
@@ -44,16 +44,16 @@ export function readSetting({ spec }: Member, key: string): string {
 }
 
 /** Returns one merge patch for several keys. */
-export function changeForAll(values: ReadonlyMap<string, string | undefined>): MemberChange {
+export function memberPatchForKeys(values: ReadonlyMap<string, string | undefined>): MemberChange {
   return [...values].reduce<MemberChange>((all, [key, value]) => {
-    const change = changeFor(key, value);
+    const change = memberPatchForKey(key, value);
     const config = { ...all.config, ...change.config };
     return { ...all, ...change, ...(Object.keys(config).length === 0 ? {} : { config }) };
   }, {});
 }
 
 /** Returns a merge patch that sets the key. An undefined value restores its default. */
-export function changeFor(key: string, value: string | undefined): MemberChange {
+export function memberPatchForKey(key: string, value: string | undefined): MemberChange {
   switch (key) {
     case 'scheduler.instance':
       return { scheduling: value === undefined ? null : checkScheduling(value) };
@@ -64,9 +64,9 @@ export function changeFor(key: string, value: string | undefined): MemberChange 
       return { description: value ?? null };
     case 'cluster.https_address':
       if (value === undefined) throw new UsageError('cluster.https_address of a member cannot be unset');
-      return { address: withPort(value) };
+      return { address: withDefaultPort(value) };
     case 'core.https_address':
-      return { clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withPort) };
+      return { clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withDefaultPort) };
     default:
       // A null inside the map removes only that key (RFC 7386).
       return { config: { [checkUserKey(key)]: value ?? null } } as MemberChange;
@@ -81,11 +81,11 @@ function checkScheduling(value: string): NonNullable<MemberSpec['scheduling']> {
 
 function checkUserKey(key: string): string {
   if (key.startsWith('user.') && key.length > 'user.'.length) return key;
-  throw new UsageError(`a member has no setting "${key}"; ${nameKnown(key, [...memberKeys, 'user.*'])}`);
+  throw new UsageError(`a member has no setting "${key}"; ${suggestValidValues(key, [...memberKeys, 'user.*'])}`);
 }
 
 /** Normalizes an address: LXD omits the default port, and accepts `:PORT` for the wildcard. */
-export function withPort(text: string): string {
+export function withDefaultPort(text: string): string {
   const address = text.trim();
   if (address === '') throw new UsageError('write every address as host or host:port');
   if (/^:\d+$/.test(address)) return `[::]${address}`;

@@ -1,6 +1,6 @@
 import { parseBytes } from '../api/formats/quantity.ts';
 import { asObject, asText } from '../base/json-object.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { findRule, flag, integer, list, setByPath, text, type KeyTable } from './key-tables.ts';
 import { patchSpec } from './translate-config.ts';
@@ -58,7 +58,7 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
     const rule = key.startsWith('user.') ? text('config', key) : findRule(poolKeys, key);
     if (rule === undefined)
       throw new UsageError(
-        `a storage pool has no setting "${key}"; ${nameKnown(key, [...Object.keys(poolKeys), 'source', 'user.*'])}`,
+        `a storage pool has no setting "${key}"; ${suggestValidValues(key, [...Object.keys(poolKeys), 'source', 'user.*'])}`,
       );
     const patch = {};
     const value = rule.read(given);

@@ -12,7 +12,7 @@ export const proxyKeys: ReadonlyMap<string, 'http' | 'https' | 'ignoreHosts'> = 
   ['core.proxy_ignore_hosts', 'ignoreHosts'],
 ]);
 
-export const proxySecretPlace = { namespace: systemNamespace, name: 'proxy-credentials' };
+export const proxySecretRef = { namespace: systemNamespace, name: 'proxy-credentials' };
 
 export interface ProxyChange {
   /** A merge patch of `spec.proxy`. */
@@ -35,14 +35,14 @@ export function translateProxyKeys(values: ReadonlyMap<string, string | undefine
   if (login === undefined) return { proxy };
   const data = { username: encodeSecretText(login.username), password: encodeSecretText(login.password) };
   return {
-    proxy: { ...proxy, credentialsSecretName: proxySecretPlace.name },
-    secret: { apiVersion: secrets.apiVersion, kind: secrets.kind, metadata: proxySecretPlace, data },
+    proxy: { ...proxy, credentialsSecretName: proxySecretRef.name },
+    secret: { apiVersion: secrets.apiVersion, kind: secrets.kind, metadata: proxySecretRef, data },
   };
 }
 
 /** Both proxies share one login. Throws if a change of one URL would send credentials to a proxy that they were not given for. */
-export function checkOneLogin(stored: ClusterProxy, { proxy, secret }: ProxyChange): void {
-  if (secret === undefined && stored.credentialsSecretName !== proxySecretPlace.name) return;
+export function checkSharedProxyCredentials(stored: ClusterProxy, { proxy, secret }: ProxyChange): void {
+  if (secret === undefined && stored.credentialsSecretName !== proxySecretRef.name) return;
   for (const [changed, kept] of [
     ['http', 'https'],
     ['https', 'http'],

@@ -1,8 +1,8 @@
 import { UsageError } from '../base/usage-error.ts';
-import type { Values } from './lxd-objects.ts';
+import type { LxdConfigMap } from './lxd-objects.ts';
 
 /** Returns the limits of a type such as `c1.5-m4`, in CPUs and GB. LXD downloads the types of clouds, which Muster does not. */
-export function readInstanceType(type: string | undefined): Values {
+export function readInstanceType(type: string | undefined): LxdConfigMap {
   if (type === undefined) return {};
   const [, cpus = 0, memory = 0] =
     /^(?:c([\d.]{1,9})(?:-|$))?(?:m([\d.]{1,9}))?$/.exec(type)?.map((one) => Number(one || 0)) ?? [];

@@ -3,21 +3,21 @@ import type { Direction } from '../api/policy/compiled-policy.ts';
 import { subnetsOfSpan } from '../base/net/address-ranges.ts';
 import { parseAction, ruleKeys, sidesOf } from './acl-rule.ts';
 import { translateRules } from './forms/network-forms.ts';
-import type { LxdAcl, Translation, Values } from './lxd-objects.ts';
-import { describe } from './translate-config.ts';
+import type { LxdAcl, Translation, LxdConfigMap } from './lxd-objects.ts';
+import { pickDescription } from './translate-config.ts';
 
 /** Never allows more traffic than the original: an untranslatable allow rule is omitted, and a blocking rule is widened. */
-export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<NetworkACLSpec> {
+export function translateAcl(acl: LxdAcl, user: LxdConfigMap = {}): Translation<NetworkACLSpec> {
   const ingress = translateSide(acl, 'ingress', user);
   const egress = translateSide(acl, 'egress', user);
   return {
-    spec: { ...describe(acl), ingress: ingress.spec, egress: egress.spec },
+    spec: { ...pickDescription(acl), ingress: ingress.spec, egress: egress.spec },
     left: [...ingress.left, ...egress.left],
   };
 }
 
 /** `user` is the config of the network or NIC that uses the ACL. It holds the default action for unmatched traffic. */
-function translateSide(acl: LxdAcl, direction: Direction, user: Values) {
+function translateSide(acl: LxdAcl, direction: Direction, user: LxdConfigMap) {
   const all = (acl[direction] ?? []).flatMap((rule, index) => {
     if (rule['state'] === 'disabled') return [];
     const unsaid = Object.keys(rule).filter((key) => !isTranslatable(direction, key, rule[key] ?? ''));

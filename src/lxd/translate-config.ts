@@ -1,8 +1,8 @@
 import { isJsonObject, valueAt } from '../base/json-object.ts';
-import { findClosestWord, nameKnown } from '../base/name-known.ts';
+import { findClosestWord, suggestValidValues } from '../base/suggest-valid-values.ts';
 import { KeyError } from './key-error.ts';
-import { findRule, inKeyOrder, readKey, setByPath, type KeyTable } from './key-tables.ts';
-import type { Described, Translation, Values } from './lxd-objects.ts';
+import { findRule, sortLegacyKeysFirst, readKey, setByPath, type KeyTable } from './key-tables.ts';
+import type { LxdObjectBase, Translation, LxdConfigMap } from './lxd-objects.ts';
 
 export interface ConfigRules {
   readonly keys: KeyTable['keys'];
@@ -40,11 +40,11 @@ export function readSetting(
 
 function describeUnknown({ keys, free, owner = 'it' }: ConfigRules, key: string): string {
   const prefixes = ['environment.*', 'user.*'].filter((prefix) => free?.test(prefix) === true);
-  return `${owner} has no setting "${key}"; ${nameKnown(key, [...Object.keys(keys), ...prefixes])}`;
+  return `${owner} has no setting "${key}"; ${suggestValidValues(key, [...Object.keys(keys), ...prefixes])}`;
 }
 
 /** Returns every field that a key can be stored in. */
-export function listPaths(rules: ConfigRules, key: string): readonly (readonly string[])[] {
+export function listFieldPathsOfKey(rules: ConfigRules, key: string): readonly (readonly string[])[] {
   const other = findRule(rules.keys, key)?.or?.path;
   return [readSetting(rules, [key, undefined]).path, ...(other === undefined ? [] : [other])];
 }
@@ -52,9 +52,9 @@ export function listPaths(rules: ConfigRules, key: string): readonly (readonly s
 /** For `set` and `unset`: returns a merge patch of the spec. */
 export function patchConfig(rules: ConfigRules, settings: Iterable<Setting>): object {
   const patch = {};
-  for (const setting of inKeyOrder(settings)) {
+  for (const setting of sortLegacyKeysFirst(settings)) {
     const { path, value } = readSetting(rules, setting);
-    for (const one of value === undefined ? listPaths(rules, setting[0]) : [path])
+    for (const one of value === undefined ? listFieldPathsOfKey(rules, setting[0]) : [path])
       setByPath(patch, one, value ?? null);
   }
   return patch;
@@ -64,7 +64,7 @@ export function patchConfig(rules: ConfigRules, settings: Iterable<Setting>): ob
 export function replaceConfig<Spec extends object>(
   rules: ConfigRules,
   spec: Spec,
-  config: Values,
+  config: LxdConfigMap,
   note: (text: string) => void,
 ): Spec {
   const cleared = { config: null };
@@ -72,7 +72,7 @@ export function replaceConfig<Spec extends object>(
     .filter(([key]) => rules.musterOnly?.test(key) !== true)
     .flatMap(([, { path, or }]) => [path, or?.path ?? path]);
   for (const path of paths) if (path[0] !== 'config') setByPath(cleared, path, null);
-  const entries = Object.entries(config).filter(([key]) => !isState(key));
+  const entries = Object.entries(config).filter(([key]) => !isInternalStateKey(key));
   const needless = entries.filter((entry) => isRedundantSetting(rules, entry));
   for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);
   // As in LXD, an empty value is the same as no key.
@@ -82,10 +82,10 @@ export function replaceConfig<Spec extends object>(
 }
 
 /** Describes the keys that LXD also accepts without effect, and that may be mistakes. */
-function describeUnused({ keys, free }: ConfigRules, config: Values): readonly string[] {
+function describeUnused({ keys, free }: ConfigRules, config: LxdConfigMap): readonly string[] {
   return Object.entries(config).flatMap(([key, value]) => {
     const isKnown = findRule(keys, key) !== undefined;
-    if (value === '' && !isKnown && !isState(key) && free?.test(key) !== true) {
+    if (value === '' && !isKnown && !isInternalStateKey(key) && free?.test(key) !== true) {
       const meant = findClosestWord(key, Object.keys(keys));
       return [
         `the unknown key "${key}" is empty, and is left out${meant === undefined ? '' : `; did you mean ${meant}?`}`,
@@ -98,11 +98,11 @@ function describeUnused({ keys, free }: ConfigRules, config: Values): readonly s
 }
 
 /** For `import` and `adopt`, which must not reject existing objects: untranslatable keys are returned in `left`. */
-export function translateConfig(config: Values, rules: ConfigRules): Translation<object> {
+export function translateConfig(config: LxdConfigMap, rules: ConfigRules): Translation<object> {
   const spec = {};
   const left = [];
-  for (const [key, text] of inKeyOrder(Object.entries(config))) {
-    if (text === '' || isState(key) || isRedundantSetting(rules, [key, text])) continue;
+  for (const [key, text] of sortLegacyKeysFirst(Object.entries(config))) {
+    if (text === '' || isInternalStateKey(key) || isRedundantSetting(rules, [key, text])) continue;
     try {
       const { path, value } = readSetting(rules, [key, text]);
       setByPath(spec, path, value);
@@ -115,8 +115,8 @@ export function translateConfig(config: Values, rules: ConfigRules): Translation
 }
 
 /** Whether the key is internal state rather than a setting. */
-export function isState(key: string): boolean {
-  return key === keptKey || /^(volatile|image)\./.test(key);
+export function isInternalStateKey(key: string): boolean {
+  return key === preAdoptionSettingsKey || /^(volatile|image)\./.test(key);
 }
 
 export function isRedundantSetting(
@@ -141,8 +141,8 @@ export function patchSpec<Spec extends object>(spec: Spec, patch: object): Spec 
 }
 
 /** The key on a source object in which `muster adopt` saves the original values of the settings that it changed. */
-export const keptKey = 'user.muster.kept';
+export const preAdoptionSettingsKey = 'user.muster.kept';
 
-export function describe({ description = '' }: Pick<Described, 'description'>): { description?: string } {
+export function pickDescription({ description = '' }: Pick<LxdObjectBase, 'description'>): { description?: string } {
   return description === '' ? {} : { description };
 }

@@ -1,16 +1,16 @@
 import type { InstanceDevice } from '../api/generated/instance.ts';
 import { asObject, valueAt } from '../base/json-object.ts';
-import { nameKnown } from '../base/name-known.ts';
+import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { flag, integer, list } from './key-tables.ts';
-import type { Values } from './lxd-objects.ts';
+import type { LxdConfigMap } from './lxd-objects.ts';
 
 const ownerFields = { gid: 'gid', mode: 'mode', uid: 'uid' };
 const unixFields = { ...ownerFields, path: 'path', required: 'required', source: 'source' };
 const hardwareFields = { ...ownerFields, productid: 'productId', vendorid: 'vendorId' };
 
 /** Maps LXD's device keys to fields, by device type. The API rejects unsupported types by name. */
-const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<string, Values>([
+const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<string, LxdConfigMap>([
   [
     'disk',
     {
@@ -93,7 +93,7 @@ const flags: ReadonlySet<string> = new Set([
 const parentHint =
   'a NIC needs a network; create one with "muster network create lan --type macvlan parent=eth0"';
 
-export function translateDevice(device: Values, where: string): object {
+export function translateDevice(device: LxdConfigMap, where: string): object {
   const entries = Object.entries(device);
   const notes = entries.filter(([key]) => isUserKey(key));
   const settings = Object.fromEntries(entries.filter(([key]) => !isUserKey(key)));
@@ -104,7 +104,7 @@ export function translateDevice(device: Values, where: string): object {
 }
 
 /** Returns a merge patch that sets LXD's keys on an existing device. On a volume's disk, `source` names a volume. */
-export function translateChange(device: InstanceDevice, given: Values, where: string): object {
+export function translateChange(device: InstanceDevice, given: LxdConfigMap, where: string): object {
   const { pool: _pool, source, ...rest } = given;
   const isVolume = device.disk?.volume !== undefined && source !== undefined && !/[/:]/.test(source);
   return translateDevice({ ...(isVolume ? { ...rest, volume: source } : given), type: device.type }, where);
@@ -114,7 +114,7 @@ export function translateChange(device: InstanceDevice, given: Values, where: st
 export function formatDevice(
   device: InstanceDevice,
   findPool: (volume: string) => string | undefined,
-): Values {
+): LxdConfigMap {
   const fields = asObject(valueAt(device, [partOf(device.type)]));
   const entries = Object.entries(fieldsOf.get(device.type) ?? {}).flatMap(([key, field]) =>
     fields[field] === undefined ? [] : [[key, [fields[field]].flat().map(String).join(',')] as const],
@@ -137,7 +137,7 @@ function isUserKey(key: string): boolean {
   return /^user\../.test(key);
 }
 
-function translateSettings(device: Values, where: string): object {
+function translateSettings(device: LxdConfigMap, where: string): object {
   const { type = '', ...fields } = nameVolume(expandMaximum(device));
   const known = requireServed(type, fields, where);
   if (type === 'none') return { type };
@@ -166,7 +166,7 @@ export function translateUnset(type: string, key: string, where: string): object
 }
 
 /** LXD names a volume by its pool and a `source` that is not a path. In Muster the volume's name is enough. */
-function nameVolume(device: Values): Values {
+function nameVolume(device: LxdConfigMap): LxdConfigMap {
   const { pool, source, ...rest } = device;
   const isVolume = device['type'] === 'disk' && pool !== undefined && source?.includes('/') === false;
   return isVolume ? { ...rest, volume: source } : device;
@@ -176,7 +176,7 @@ function partOf(type: string): string {
   return type.startsWith('unix-') ? 'unixDevice' : type;
 }
 
-function requireServed(type: string, fields: Values, where: string): Values {
+function requireServed(type: string, fields: LxdConfigMap, where: string): LxdConfigMap {
   const known = fieldsOf.get(type);
   if (known === undefined) {
     throw new UsageError(
@@ -187,7 +187,7 @@ function requireServed(type: string, fields: Values, where: string): Values {
   if (unknown !== undefined) {
     const hint = ['nictype', 'parent'].includes(unknown)
       ? parentHint
-      : nameKnown(unknown, Object.keys(known));
+      : suggestValidValues(unknown, Object.keys(known));
     throw new UsageError(`${where}: the key "${unknown}" is not supported by this release; ${hint}`);
   }
   return known;
@@ -209,7 +209,7 @@ function readIds(text: string, where: string): readonly number[] {
 }
 
 /** LXD's `limits.max` sets the limits of both directions, and overrides them. */
-function expandMaximum(device: Values): Values {
+function expandMaximum(device: LxdConfigMap): LxdConfigMap {
   const { 'limits.max': most, ...others } = device;
   if (most === undefined) return device;
   if (device['type'] === 'nic') return { ...others, 'limits.egress': most, 'limits.ingress': most };

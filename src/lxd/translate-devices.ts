@@ -1,23 +1,23 @@
 import type { InstanceDevice } from '../api/generated/instance.ts';
 import { translateDevice } from './translate-device.ts';
-import { findClosestWord } from '../base/name-known.ts';
+import { findClosestWord } from '../base/suggest-valid-values.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { atKey, KeyError } from './key-error.ts';
+import { withKeyErrorPath, KeyError } from './key-error.ts';
 import { flag } from './key-tables.ts';
-import type { LxdDevices, Translation, Values } from './lxd-objects.ts';
+import type { LxdDevices, Translation, LxdConfigMap } from './lxd-objects.ts';
 import { mapName } from './map-name.ts';
 
 /** Maps the names that an instance or profile refers to. Returns undefined if there is no such object here. */
-export interface Naming {
+export interface NameMapper {
   nameOf(kind: 'acl' | 'pool' | 'profile', name: string): string;
   volumeOf(pool: string, name: string): string | undefined;
-  networkOf(nic: Values): string | undefined;
+  networkOf(nic: LxdConfigMap): string | undefined;
   /** Whether LXD still manages the bridge. NICs on it have no ACLs, routes or NAT from Muster. */
   isBorrowed?(network: string): boolean;
 }
 
 /** Keeps each object's name, as far as Muster allows it. */
-export const plainNaming: Naming = {
+export const defaultNameMapper: NameMapper = {
   nameOf: (kind, name) => mapName(kind, name),
   volumeOf: (_pool, name) => mapName('volume', name),
   networkOf({ network, nictype, parent, vlan }) {
@@ -33,12 +33,12 @@ const filters = ['security.ipv4_filtering', 'security.ipv6_filtering'];
 const notOnBorrowed = [...filters, 'security.acls', 'ipv4.routes', 'ipv6.routes'];
 
 /** Whether the disk is one that LXD generates for a VM. Muster attaches its own. */
-export function isOwnDrive({ source = '' }: Values): boolean {
+export function isLxdGeneratedDrive({ source = '' }: LxdConfigMap): boolean {
   return ownDrives.includes(source);
 }
 
 /** Translates a whole device, or throws a `KeyError` for the first key that would be lost. */
-export function readDevice(device: Values, naming: Naming, where: string): InstanceDevice {
+export function readDevice(device: LxdConfigMap, naming: NameMapper, where: string): InstanceDevice {
   const said = withoutNeedless(device);
   const { type = '', network, nictype, parent } = said;
   if (type === '') {
@@ -48,12 +48,12 @@ export function readDevice(device: Values, naming: Naming, where: string): Insta
     if (typo === undefined) throw new KeyError([], `${where}: type is missing`);
     throw new KeyError([typo], `${where}: unknown key "${typo}"; did you mean "type"?`);
   }
-  atKey(['type'], () => translateDevice({ type }, where));
+  withKeyErrorPath(['type'], () => translateDevice({ type }, where));
   if (type === 'nic' && network !== undefined && (nictype ?? parent) !== undefined)
     throw new KeyError(['network'], `${where}: network cannot be combined with nictype or parent`);
   const ours = inOurWords(said, naming);
   for (const [key, value] of Object.entries(ours ?? said))
-    atKey([key], () => translateDevice({ type, [key]: value }, where));
+    withKeyErrorPath([key], () => translateDevice({ type, [key]: value }, where));
   if (ours !== undefined) return translateDevice(ours, where) as InstanceDevice; // the API validates the device
   if (type === 'nic') throw new KeyError([], `${where}: a NIC needs a network, or a nictype and a parent`);
   throw new KeyError(
@@ -63,7 +63,7 @@ export function readDevice(device: Values, naming: Naming, where: string): Insta
 }
 
 /** Describes the keys that `readDevice` leaves out although Muster may behave otherwise. */
-export function describeLeftOut(device: Values): readonly string[] {
+export function describeOmittedKeys(device: LxdConfigMap): readonly string[] {
   return Object.entries(device).flatMap(([key, value]) => {
     if (key === 'size.state' && value !== '') return [`${key} has no effect in Muster, and is left out`];
     if (!key.endsWith('_filtering') || flag().read(value) !== false) return [];
@@ -73,7 +73,7 @@ export function describeLeftOut(device: Values): readonly string[] {
   });
 }
 
-function withoutNeedless(device: Values): Values {
+function withoutNeedless(device: LxdConfigMap): LxdConfigMap {
   return Object.fromEntries(
     Object.entries(device).filter(([key, value]) => !needless.test(`${key}=${value}`)),
   );
@@ -81,12 +81,12 @@ function withoutNeedless(device: Values): Values {
 
 export function translateDevices(
   devices: LxdDevices,
-  naming: Naming,
+  naming: NameMapper,
 ): Translation<Record<string, InstanceDevice>> {
   const nics = Object.values(devices).filter(({ type }) => type === 'nic');
-  const isBorrowed = (nic: Values): boolean => naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
+  const isBorrowed = (nic: LxdConfigMap): boolean => naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
   const translated = Object.entries(devices)
-    .filter(([, device]) => !isOwnDrive(device))
+    .filter(([, device]) => !isLxdGeneratedDrive(device))
     .map(([name, device]) => {
       const lacking = device['type'] === 'proxy' && nics.some(isBorrowed) ? ['nat'] : [];
       const keys = device['type'] === 'nic' && isBorrowed(device) ? notOnBorrowed : lacking;
@@ -102,8 +102,8 @@ export function translateDevices(
 }
 
 function translateOne(
-  device: Values,
-  naming: Naming,
+  device: LxdConfigMap,
+  naming: NameMapper,
   lacking: readonly string[],
 ): Translation<InstanceDevice> | undefined {
   const { type = '', ...fields } = inOurWords(withoutNeedless(device), naming) ?? {};
@@ -123,7 +123,7 @@ function translateOne(
   };
 }
 
-function isServed(device: Values): boolean {
+function isServed(device: LxdConfigMap): boolean {
   try {
     translateDevice(device, '');
     return true;
@@ -134,7 +134,7 @@ function isServed(device: Values): boolean {
 }
 
 /** Maps the names in a device to Muster's. Returns undefined if the device cannot work at all. */
-function inOurWords(device: Values, naming: Naming): Values | undefined {
+function inOurWords(device: LxdConfigMap, naming: NameMapper): LxdConfigMap | undefined {
   switch (device['type'] ?? '') {
     case 'disk':
       return diskInOurWords(device, naming);
@@ -160,7 +160,7 @@ function inOurWords(device: Values, naming: Naming): Values | undefined {
   }
 }
 
-function diskInOurWords({ pool, source, ...rest }: Values, naming: Naming): Values | undefined {
+function diskInOurWords({ pool, source, ...rest }: LxdConfigMap, naming: NameMapper): LxdConfigMap | undefined {
   if (pool === undefined)
     return /^(\/|tmpfs:$)/.test(source ?? '') ? { ...rest, source: source ?? '' } : undefined;
   if (source === undefined) return { ...rest, pool: naming.nameOf('pool', pool) };

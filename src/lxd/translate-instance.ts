@@ -2,22 +2,22 @@ import type { InstanceSpec } from '../api/generated/instance.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { instanceRules, profileRules } from './instance-settings.ts';
-import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, Values } from './lxd-objects.ts';
-import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
-import { plainNaming, translateDevices, type Naming } from './translate-devices.ts';
+import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, LxdConfigMap } from './lxd-objects.ts';
+import { pickDescription, translateConfig, type ConfigRules } from './translate-config.ts';
+import { defaultNameMapper, translateDevices, type NameMapper } from './translate-devices.ts';
 import { volumeRules } from './volume-settings.ts';
 import { withoutContainerSettings } from '../api/instance/container-settings.ts';
-import { namesWindows } from '../api/instance/machines.ts';
+import { isWindowsOs } from '../api/instance/machines.ts';
 
 // LXD's default size for a VM's root disk.
 const usualMachineDisk = '10GiB';
 
-export function translateProfile(profile: LxdProfile, naming: Naming): Translation<Profile['spec']> {
+export function translateProfile(profile: LxdProfile, naming: NameMapper): Translation<Profile['spec']> {
   return translateLayer(profile, profileRules, naming);
 }
 
 /** The result has no image and is stopped. NICs from profiles are copied into it, so that it keeps its MAC addresses. */
-export function translateInstance(instance: LxdInstance, naming = plainNaming): Translation<InstanceSpec> {
+export function translateInstance(instance: LxdInstance, naming = defaultNameMapper): Translation<InstanceSpec> {
   const { architecture = '', ephemeral } = instance;
   const isMachine = instance.type === 'virtual-machine';
   const devices = listOwnDevices(instance, isMachine);
@@ -25,7 +25,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
   return {
     spec: {
       ...(isMachine && { type: 'virtual-machine' }),
-      ...(isMachine && namesWindows(instance.config?.['image.os']) && { guestOS: 'Windows' }),
+      ...(isMachine && isWindowsOs(instance.config?.['image.os']) && { guestOS: 'Windows' }),
       ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API validates the name
       running: false,
       ...(ephemeral === true && { ephemeral }),
@@ -41,19 +41,19 @@ export function isApplication({ config }: LxdInstance): boolean {
   return config?.['volatile.container.oci'] === 'true';
 }
 
-function translateLayer(layer: LxdProfile, own: ConfigRules, naming: Naming): Translation<object> {
+function translateLayer(layer: LxdProfile, own: ConfigRules, naming: NameMapper): Translation<object> {
   const config = translateConfig(layer.config ?? {}, own);
   const devices = translateDevices(layer.devices ?? {}, naming);
   const hasDevices = Object.keys(devices.spec).length > 0;
   return {
-    spec: { ...describe(layer), ...config.spec, ...(hasDevices && { devices: devices.spec }) },
+    spec: { ...pickDescription(layer), ...config.spec, ...(hasDevices && { devices: devices.spec }) },
     left: [...config.left, ...devices.left],
   };
 }
 
 function listOwnDevices({ config, devices, expanded_devices }: LxdInstance, isMachine: boolean): LxdDevices {
   const own = Object.entries({ ...expanded_devices, ...devices }).flatMap(([name, device]) => {
-    const noted = (key: string): Values => {
+    const noted = (key: string): LxdConfigMap => {
       const value = config?.[`volatile.${name}.${key}`];
       return value === undefined ? {} : { [key]: value };
     };
@@ -74,5 +74,5 @@ export function translateVolume(volume: LxdVolume, pool: string): Translation<St
   const { content_type: contentType } = volume;
   const ofDisk = contentType === 'block' ? ({ contentType, size: usualMachineDisk } as const) : {};
   const iso = contentType === 'iso' ? ({ contentType, size: undefined } as const) : {};
-  return { spec: { pool, ...describe(volume), ...ofDisk, ...spec, ...iso }, left };
+  return { spec: { pool, ...pickDescription(volume), ...ofDisk, ...spec, ...iso }, left };
 }

@@ -1,11 +1,11 @@
 import type { Network } from '../api/generated/network.ts';
 import { list, networkKeys, text } from './key-tables.ts';
 import type { LxdNetwork, Translation } from './lxd-objects.ts';
-import { describe, translateConfig } from './translate-config.ts';
+import { pickDescription, translateConfig } from './translate-config.ts';
 
 type Spec = Network['spec'];
 
-export interface NetworkNaming {
+export interface NetworkNameMapper {
   nameOf(kind: 'acl' | 'member' | 'network', name: string): string;
 }
 
@@ -18,7 +18,7 @@ const { 'bridge.external_interfaces': _taken, ...keys } = networkKeys.keys;
 /** Returns undefined if Muster does not support the network's type. */
 export function translateNetwork(
   network: LxdNetwork,
-  naming: NetworkNaming,
+  naming: NetworkNameMapper,
   usualDomain: string,
 ): Translation<Spec> | undefined {
   const type = types.find((known) => known === network.type);
@@ -45,7 +45,7 @@ export function translateNetwork(
     const { member } = translateConfig(own, rules).spec as { member?: object }; // the rules determine the shape
     return member === undefined ? [] : [{ name: naming.nameOf('member', name), ...member }];
   });
-  return { spec: { type, ...describe(network), ...shared, ...(members.length > 0 && { members }) }, left };
+  return { spec: { type, ...pickDescription(network), ...shared, ...(members.length > 0 && { members }) }, left };
 }
 
 /** Returns LXD's defaults for absent keys, where Muster's would differ. */

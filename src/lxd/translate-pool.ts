@@ -3,7 +3,7 @@ import type { StoragePoolSpec } from '../api/generated/storage-pool.ts';
 import { driverHas } from '../api/storage/driver-capabilities.ts';
 import type { LxdPool, Translation } from './lxd-objects.ts';
 import { selectPoolKeys } from './pool-settings.ts';
-import { describe, translateConfig } from './translate-config.ts';
+import { pickDescription, translateConfig } from './translate-config.ts';
 
 const drivers = ['btrfs', 'ceph', 'cephfs', 'dir', 'lvm', 'zfs'] as const;
 
@@ -46,7 +46,7 @@ export function translatePool(
   return {
     spec: {
       driver,
-      ...describe(pool),
+      ...pickDescription(pool),
       ...spec,
       ...(size !== undefined && driverHas(driver, 'loopFile') && { size }),
       ...(driver === 'ceph' && { ceph: { ...spec.ceph, osdPool: `muster-${name}` } }),

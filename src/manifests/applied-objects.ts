@@ -29,7 +29,7 @@ export function isApplied(
 }
 
 /** Forgets the objects that were written or deleted since they were applied. */
-export async function forgetChanged(
+export async function invalidateChangedObjects(
   clusterApi: Pick<ClusterReader, 'get' | 'list'>,
   applied: AppliedObjects,
   signal: AbortSignal,

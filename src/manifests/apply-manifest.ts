@@ -1,11 +1,11 @@
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { manifestAnnotation, seedAnnotation } from '../api/names.ts';
+import { manifestAnnotation, seedManifestDigestAnnotation } from '../api/names.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { isSameRequest } from '../runtime/commit.ts';
+import { hasSameDesiredState } from '../runtime/commit.ts';
 
 export const manifestFieldManager = 'muster-manifests';
 
@@ -52,7 +52,7 @@ export async function applyManifest(
   if (policy === 'seed' && live !== undefined && isSown(desired, live)) return resultOf('unchanged', live);
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);
   if (live === undefined) return resultOf('created', applied);
-  return resultOf(isSameRequest(live, applied) ? 'unchanged' : 'changed', applied);
+  return resultOf(hasSameDesiredState(live, applied) ? 'unchanged' : 'changed', applied);
 }
 
 function resultOf(outcome: ApplyResult['outcome'], live: KubernetesObject | undefined): ApplyResult {
@@ -76,7 +76,7 @@ async function apply(
 }
 
 function isSown(desired: KubernetesObject, live: KubernetesObject): boolean {
-  return [seedAnnotation, manifestAnnotation].every(
+  return [seedManifestDigestAnnotation, manifestAnnotation].every(
     (key) => live.metadata.annotations?.[key] === desired.metadata.annotations?.[key],
   );
 }
@@ -100,7 +100,7 @@ export function buildDesired({
   const text = JSON.stringify({ ...rest, metadata: { ...metadata, annotations } });
   const stamps = {
     [manifestAnnotation]: origin,
-    ...(policy === 'seed' ? { [seedAnnotation]: sha256Hex(text) } : {}),
+    ...(policy === 'seed' ? { [seedManifestDigestAnnotation]: sha256Hex(text) } : {}),
   };
   return { ...rest, metadata: { ...metadata, annotations: { ...annotations, ...stamps } } };
 }

@@ -11,7 +11,7 @@ export type Inventory = ReadonlyMap<string, readonly ObjectRef[]>;
 
 const inventoryKey = 'inventory.json';
 /** A pseudo file name for objects that are in no file any more, but still exist. */
-export const vanishedFile = '(vanished)';
+export const removedObjectsPseudoFile = '(vanished)';
 
 export function inventoryName(source: string): { readonly name: string; readonly namespace: string } {
   return { namespace: systemNamespace, name: `manifests-${source}` };
@@ -47,8 +47,8 @@ export function mergeInventories(before: Inventory, after: Inventory): Inventory
   );
 }
 
-export function withVanished(inventory: Inventory, refs: readonly ObjectRef[]): Inventory {
-  return refs.length === 0 ? inventory : new Map([...inventory, [vanishedFile, refs]]);
+export function withRemovedObjects(inventory: Inventory, refs: readonly ObjectRef[]): Inventory {
+  return refs.length === 0 ? inventory : new Map([...inventory, [removedObjectsPseudoFile, refs]]);
 }
 
 /** Writes nothing if the stored inventory is already equal. */

@@ -4,21 +4,21 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
-import { findClosestWord } from '../base/name-known.ts';
+import { findClosestWord } from '../base/suggest-valid-values.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import type { ObjectRef } from './object-ref.ts';
 
 type AnyResource = Resource<KubernetesObject>;
 
 /** Resolves the kinds of manifests to API resources, including users' own kinds. */
-export interface Kinds {
+export interface KindResolver {
   find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): AnyResource | undefined;
   /** Adds the default namespace to a namespaced object, and removes the namespace from a cluster-scoped one. */
   complete(object: KubernetesObject, namespace?: string): KubernetesObject;
   /** Returns `; did you mean …?` for a kind that is near a known one, else an empty string. */
   suggest(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): string;
   /** Adds kinds that are about to be defined, without replacing existing ones. */
-  including(coming: readonly AnyResource[]): Kinds;
+  including(coming: readonly AnyResource[]): KindResolver;
 }
 
 const known: readonly AnyResource[] = [...Object.values(builtin), ...Object.values(generated)];
@@ -33,12 +33,12 @@ export async function readDefinitions(
   return (await clusterApi.list(builtin.customResourceDefinitions, {}, signal)).items;
 }
 
-export function listKinds(definitions: readonly Definition[]): Kinds {
-  return createKinds([...known, ...definitions.flatMap(listDefined)]);
+export function listKinds(definitions: readonly Definition[]): KindResolver {
+  return createKinds([...known, ...definitions.flatMap(listKindsOfCrd)]);
 }
 
 /** Returns the kinds that a CustomResourceDefinition serves; none for another object. It need not have been validated. */
-export function listDefined(object: Definition): readonly AnyResource[] {
+export function listKindsOfCrd(object: Definition): readonly AnyResource[] {
   if (object.kind !== builtin.customResourceDefinitions.kind || !isJsonObject(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
   const { kind, plural } = isJsonObject(names) ? names : {};
@@ -54,9 +54,9 @@ function isName(value: unknown): value is string {
   return typeof value === 'string' && /^[a-z0-9][a-z0-9.-]{0,252}$/i.test(value);
 }
 
-function createKinds(resources: readonly AnyResource[]): Kinds {
+function createKinds(resources: readonly AnyResource[]): KindResolver {
   const kinds = new Map(resources.map((resource) => [formatKind(resource), resource]));
-  const find: Kinds['find'] = (ref) => kinds.get(formatKind(ref));
+  const find: KindResolver['find'] = (ref) => kinds.get(formatKind(ref));
   return {
     find,
     complete(object, usual = defaultNamespace) {

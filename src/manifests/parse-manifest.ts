@@ -1,12 +1,12 @@
 import { extname } from 'node:path';
 import type { KubernetesObject } from '../api/meta.ts';
-import { findClosestWord } from '../base/name-known.ts';
+import { findClosestWord } from '../base/suggest-valid-values.ts';
 import type { DecodedText } from '../documents/decode-text.ts';
 import { DocumentError, type Diagnostic } from '../documents/document-error.ts';
 import type { ExpansionBudget } from '../documents/limits.ts';
 import { childOf, textOf, type Entry, type MappingNode, type YamlNode } from '../documents/node.ts';
 import { parseDocuments } from '../documents/parse-yaml.ts';
-import type { EventStream } from '../documents/read-events.ts';
+import type { EventStream } from '../documents/read-yaml-events.ts';
 import { toJson, toJsonAsKubectl, type UnknownKey } from '../documents/to-json.ts';
 import { describeUnknownKey } from '../documents/unknown-key.ts';
 import type { FindSchema } from './schemas.ts';

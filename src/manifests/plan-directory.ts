@@ -21,7 +21,7 @@ export interface DirectoryPlan {
 }
 
 /** Adds the default namespace or removes the namespace, as the object's kind requires. */
-export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
+export type NormalizeNamespace = (object: KubernetesObject) => KubernetesObject;
 
 /**
  * Compares the files with the previous inventory. The objects of a broken file are neither changed nor pruned until the file
@@ -30,7 +30,7 @@ export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
 export function planDirectory(
   files: readonly (ParsedFile | Diagnostic)[],
   before: Inventory,
-  complete: CompleteObject,
+  complete: NormalizeNamespace,
 ): DirectoryPlan {
   const apply: DesiredObject[] = [];
   const problems: Diagnostic[] = [];
@@ -66,7 +66,7 @@ export function planDirectory(
 
   return {
     apply: apply.toSorted((left, right) => compareByDependency(refOf(left.object), refOf(right.object))),
-    prune: listVanished(before, owners),
+    prune: listRemovedObjects(before, owners),
     problems,
     warnings,
     inventory,
@@ -74,7 +74,7 @@ export function planDirectory(
 }
 
 /** An unknown key in `metadata` fails its whole file: with a misspelled `namespace`, the object that was meant would be pruned. */
-function listProblems(file: ParsedFile | Diagnostic, complete: CompleteObject): readonly Diagnostic[] {
+function listProblems(file: ParsedFile | Diagnostic, complete: NormalizeNamespace): readonly Diagnostic[] {
   if ('problem' in file) return [file];
   return file.objects.flatMap(({ object, unknownKeys }) =>
     unknownKeys.length === 0 ? [] : listDroppedKeys({ object: complete(object), unknownKeys }),
@@ -82,7 +82,7 @@ function listProblems(file: ParsedFile | Diagnostic, complete: CompleteObject): 
 }
 
 /** Returns the inventory's objects that no file has any more, in deletion order. `present` is keyed by `formatRef`. */
-export function listVanished(before: Inventory, present: Pick<ReadonlySet<string>, 'has'>): ObjectRef[] {
+export function listRemovedObjects(before: Inventory, present: Pick<ReadonlySet<string>, 'has'>): ObjectRef[] {
   const refs = new Map([...before.values()].flat().map((ref) => [formatRef(ref), ref]));
   return [...refs]
     .filter(([key]) => !present.has(key))

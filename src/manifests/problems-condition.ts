@@ -1,6 +1,6 @@
 import { setCondition } from '../api/conditions.ts';
 import type { Condition } from '../api/meta.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
 
 export interface Findings {
@@ -32,5 +32,5 @@ export function summarize([first, ...others]: readonly Diagnostic[]): string {
 }
 
 export function formatBriefly(remark: Diagnostic): string {
-  return briefLine(formatDiagnostic(remark), 600);
+  return sanitizeAndTruncateLine(formatDiagnostic(remark), 600);
 }

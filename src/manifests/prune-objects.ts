@@ -3,13 +3,13 @@ import { manifestAnnotation } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { vanishedFile } from './inventory.ts';
-import type { Kinds } from './kinds.ts';
+import { removedObjectsPseudoFile } from './inventory.ts';
+import type { KindResolver } from './kinds.ts';
 import { describeRef, type ObjectRef } from './object-ref.ts';
 
 export interface PruneDeps {
   readonly clusterApi: Pick<ClusterApi, 'delete' | 'get'>;
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   /** The prefix of the file name in its objects' annotation. */
   readonly source: string;
   readonly isExemptFromPruning?: (live: KubernetesObject) => boolean;
@@ -17,7 +17,7 @@ export interface PruneDeps {
   readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
 }
 
-export interface Pruning {
+export interface PruneResult {
   readonly deleted: ObjectRef[];
   /** Objects that were spared or could not be deleted. They stay in the inventory. */
   readonly remaining: ObjectRef[];
@@ -29,8 +29,8 @@ export async function pruneObjects(
   deps: PruneDeps,
   refs: readonly ObjectRef[],
   signal: AbortSignal,
-): Promise<Pruning> {
-  const pruning: Pruning = { deleted: [], remaining: [], problems: [] };
+): Promise<PruneResult> {
+  const pruning: PruneResult = { deleted: [], remaining: [], problems: [] };
   for (const ref of refs) {
     try {
       const fate = await pruneOne(deps, ref, signal);
@@ -39,7 +39,7 @@ export async function pruneObjects(
       signal.throwIfAborted();
       pruning.remaining.push(ref);
       pruning.problems.push({
-        file: vanishedFile,
+        file: removedObjectsPseudoFile,
         problem: `deleting ${describeRef(ref)}: ${describeError(error)}`,
       });
     }

@@ -8,7 +8,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
-import { forgetChanged } from './applied-objects.ts';
+import { invalidateChangedObjects } from './applied-objects.ts';
 import { inventoryName } from './inventory.ts';
 import type { Findings } from './problems-condition.ts';
 import { createDirectoryReader, type DirectoryFiles } from './read-directory.ts';
@@ -16,7 +16,7 @@ import {
   syncDirectory,
   type ManifestSource,
   type SyncDeps,
-  type SyncMemory,
+  type SyncCache,
   type SyncResult,
 } from './sync-directory.ts';
 
@@ -146,7 +146,7 @@ export function createSync(
   source: ManifestSource,
 ): Sync {
   const read = createDirectoryReader(source.directory);
-  const memory: SyncMemory = { parsed: new WeakMap(), applied: new Map() };
+  const memory: SyncCache = { parsed: new WeakMap(), applied: new Map() };
   let settled:
     { readonly files: DirectoryFiles; readonly revision: number; readonly result: SyncResult } | undefined;
   return async ({ isRecheck }, signal) => {
@@ -155,7 +155,7 @@ export function createSync(
     const files = await read({ trustsTimestamps: !isRecheck });
     // Skip if nothing changed: comparing every object once a minute would be much of an idle member's work.
     if (revision === settled?.revision && isDeepStrictEqual(files, settled.files)) return settled.result;
-    if (isRecheck) await forgetChanged(deps.clusterApi, memory.applied, signal);
+    if (isRecheck) await invalidateChangedObjects(deps.clusterApi, memory.applied, signal);
     const result = await syncDirectory(deps, { ...source, files }, memory, signal);
     settled = isRecheck && result.problems.length === 0 ? { files, revision, result } : undefined;
     return result;

@@ -2,7 +2,7 @@ import { builtInKinds } from '../apiserver/schema/builtin/built-in-kinds.ts';
 import { objectMetaSchema } from '../apiserver/schema/builtin/object-meta-schema.ts';
 import { asObject, isJsonObject } from '../base/json-object.ts';
 import type { Schema } from '../documents/to-json.ts';
-import { formatKind, listDefined, type Definition } from './kinds.ts';
+import { formatKind, listKindsOfCrd, type Definition } from './kinds.ts';
 import type { ObjectRef } from './object-ref.ts';
 
 /** Returns the schema of a whole object. That of an unknown kind describes only the metadata. */
@@ -28,7 +28,7 @@ function listSchemas(definition: Definition): readonly (readonly [string, unknow
   const versions = isJsonObject(definition.spec) ? definition.spec['versions'] : undefined;
   const entries = (Array.isArray(versions) ? versions : []).filter(isJsonObject);
   const byName = new Map(entries.map(({ name, schema }) => [name, asObject(schema)['openAPIV3Schema']]));
-  return listDefined(definition).map((kind) => [formatKind(kind), byName.get(kind.apiVersion.split('/')[1])]);
+  return listKindsOfCrd(definition).map((kind) => [formatKind(kind), byName.get(kind.apiVersion.split('/')[1])]);
 }
 
 /** A definition that comes with the same commit is not validated yet, so it may hold anything. */

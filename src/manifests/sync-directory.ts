@@ -11,10 +11,10 @@ import {
   inventoryName,
   mergeInventories,
   parseInventory,
-  withVanished,
+  withRemovedObjects,
   writeInventory,
 } from './inventory.ts';
-import { listKinds, readDefinitions, type Definition, type Kinds } from './kinds.ts';
+import { listKinds, readDefinitions, type Definition, type KindResolver } from './kinds.ts';
 import { describeRef, formatRef, refOf } from './object-ref.ts';
 import { parseManifest, readObjects, type ManifestText, type ParsedFile } from './parse-manifest.ts';
 import { planDirectory, type DesiredObject } from './plan-directory.ts';
@@ -40,7 +40,7 @@ export interface SyncResult extends Findings {
 }
 
 /** State that is kept between passes, so that the cost of a pass is proportional to the change. */
-export interface SyncMemory {
+export interface SyncCache {
   readonly parsed: ParseCache;
   readonly applied: AppliedObjects;
 }
@@ -63,7 +63,7 @@ interface Parsed {
 export async function syncDirectory(
   { clusterApi, logger }: SyncDeps,
   { files, ...source }: ManifestSource & { readonly files: DirectoryFiles },
-  { parsed, applied }: SyncMemory,
+  { parsed, applied }: SyncCache,
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const definitions = await readDefinitions(clusterApi, signal);
@@ -101,13 +101,13 @@ export async function syncDirectory(
       'deleted an object that was removed from the manifests',
     );
   }
-  const after = withVanished(new Map(listed), pruning.remaining);
+  const after = withRemovedObjects(new Map(listed), pruning.remaining);
   const inventory = await writeInventory(clusterApi, source, covering, after, signal);
   return { inventory, problems: [...problems, ...pruning.problems], warnings: plan.warnings };
 }
 
 interface ApplyContext extends SyncDeps {
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   readonly source: ManifestSource;
   readonly known: ReadonlySet<string>;
   readonly applied: AppliedObjects;

@@ -15,13 +15,13 @@ import { usesBackupRestore, restoresVolumes } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
-import { deleteTemporary } from '../runtime/delete-temporary.ts';
+import { deleteTemporaryObject } from '../runtime/delete-temporary-object.ts';
 import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
 import { planOperation } from './plan-operation.ts';
 import { nameSnapshotFor } from './plan-snapshot.ts';
-import { fail, type Facts, type Step, type Target, type Write } from './step.ts';
+import { fail, type OperationFacts, type Step, type Target, type Write } from './step.ts';
 
 export interface OperationClients {
   /** The controller's own client, which reads, hands requests to members, and cleans up. */
@@ -78,7 +78,7 @@ async function readFacts(
   operation: Operation,
   nowMs: number,
   signal: AbortSignal,
-): Promise<Facts<Target | undefined>> {
+): Promise<OperationFacts<Target | undefined>> {
   const {
     metadata,
     spec: { action, of, to },
@@ -92,7 +92,7 @@ async function readFacts(
   const [found, snapshot, result] = await Promise.all([
     get<Target>(snapshotSources[of.kind], of.name),
     get(snapshots, nameSnapshotFor(operation)),
-    get<NonNullable<Facts['result']>>(action === 'Publish' ? images : snapshotSources[of.kind], to?.name),
+    get<NonNullable<OperationFacts['result']>>(action === 'Publish' ? images : snapshotSources[of.kind], to?.name),
   ]);
   const isThere =
     found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
@@ -126,7 +126,7 @@ async function write(
       // A misspelled field in `spec.to.patch` must not be dropped.
       return api.create(resourceOf(object), object, signal, { fieldValidation: 'Strict' });
     case 'delete':
-      return deleteTemporary(api, resourceOf(object), { name: object.metadata, uid, requestedBy }, signal);
+      return deleteTemporaryObject(api, resourceOf(object), { name: object.metadata, uid, requestedBy }, signal);
     case 'patch': {
       const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
       return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);
@@ -153,12 +153,12 @@ function report(
       const { phase, reason, message } = step;
       return {
         ...status,
-        outcome: { phase, reason, message: briefLine(message, longestMessage) },
+        outcome: { phase, reason, message: sanitizeAndTruncateLine(message, longestMessage) },
         finishedAt: formatTimestamp(nowMs),
       };
     }
     case 'wait': {
-      const message = briefLine(step.message, longestMessage);
+      const message = sanitizeAndTruncateLine(step.message, longestMessage);
       reportCondition(
         metadata,
         status,

@@ -11,7 +11,7 @@ import { backupRestores } from '../api/generated/resources.ts';
 import type { RestorePoint } from '../api/generated/restore-point.ts';
 import { findDeadlineMs } from '../api/operation-deadline.ts';
 import { readyCondition } from '../api/report-condition.ts';
-import { cleanupMs } from './plan-operation.ts';
+import { cleanupTimeoutMs } from './plan-operation.ts';
 import { fail, succeed, type Step } from './step.ts';
 
 export interface RestoreFacts {
@@ -82,7 +82,7 @@ function planCleanup({ operation: { status = {} }, restore, nowMs }: RestoreFact
     return isTooLate ? { kind: 'resume' } : undefined;
   }
   if (restore.metadata.deletionTimestamp === undefined) return { kind: 'delete', object: restore };
-  const isLate = nowMs - Date.parse(status.finishedAt ?? '') > cleanupMs;
+  const isLate = nowMs - Date.parse(status.finishedAt ?? '') > cleanupTimeoutMs;
   return isLate ? undefined : { kind: 'wait', message: 'undoing the restore' };
 }
 

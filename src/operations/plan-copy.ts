@@ -4,22 +4,22 @@ import type { Image } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { OperationTo, Operation } from '../api/generated/operation.ts';
 import { images } from '../api/generated/resources.ts';
-import { classifyProgress, findUnplaced } from '../api/instance/instance-progress.ts';
-import { withoutIdentity } from '../api/instance/without-history.ts';
+import { classifyProgress, findPlacementFailure } from '../api/instance/instance-progress.ts';
+import { withoutMacAndIpAddresses } from '../api/instance/without-one-shot-requests.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { stalledAfterMs } from '../api/report-condition.ts';
 import { asObject } from '../base/json-object.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
 import { mergeDiff } from '../runtime/commit.ts';
-import { nameSnapshotFor, planSnapshotWait, nameCaptureFor } from './plan-snapshot.ts';
+import { nameSnapshotFor, planSnapshotWait, nameTemporarySnapshotFor } from './plan-snapshot.ts';
 import { planVolumeCopies, withVolumeCopies } from './plan-volume-copies.ts';
 import {
   fail,
-  follow,
+  planWaitUntilReady,
   hasDisk,
   isInstance,
   succeed,
-  type Facts,
+  type OperationFacts,
   type Step,
   type Target,
   createdByAnnotation,
@@ -27,7 +27,7 @@ import {
 import { isGrantAwaited } from '../api/instance/awaited-grant.ts';
 
 /** Plans the actions Copy and Publish, which take a snapshot and create the result from it. */
-export function planCopy(facts: Facts): Step {
+export function planCopy(facts: OperationFacts): Step {
   const {
     operation: { spec, status },
     result,
@@ -40,7 +40,7 @@ export function planCopy(facts: Facts): Step {
 }
 
 /** Tracks the created copy or Image once it exists. From then on, the original may be deleted. */
-export function followCreated(facts: Facts<Target | undefined>): Step | undefined {
+export function trackCreatedObject(facts: OperationFacts<Target | undefined>): Step | undefined {
   const {
     operation: { metadata, status },
     result,
@@ -51,13 +51,13 @@ export function followCreated(facts: Facts<Target | undefined>): Step | undefine
   return isImage(result) ? followImage(facts, result) : followCopy(facts, result);
 }
 
-function takeSnapshot(facts: Facts): Step {
+function takeSnapshot(facts: OperationFacts): Step {
   const { operation, target, result, nowMs } = facts;
   // Fails if there is no disk yet, because the snapshot would capture some later moment.
   if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
     return fail('NoDisk', 'it has no disk yet');
   const { of, withVolumes } = operation.spec;
-  const request = { ...nameCaptureFor(operation), namespace: target.metadata.namespace ?? '', nowMs };
+  const request = { ...nameTemporarySnapshotFor(operation), namespace: target.metadata.namespace ?? '', nowMs };
   const object = buildCapture({ ...request, spec: withVolumes === true ? { withVolumes } : {} }, of);
   return {
     kind: 'create',
@@ -67,7 +67,7 @@ function takeSnapshot(facts: Facts): Step {
 }
 
 /** An Image that is replaced gets a new version. The old one serves until then. */
-function writeResult(facts: Facts): Step {
+function writeResult(facts: OperationFacts): Step {
   const { operation, result } = facts;
   const object = buildResult(facts);
   if (result === undefined) return { kind: 'create', object };
@@ -75,7 +75,7 @@ function writeResult(facts: Facts): Step {
   return { kind: 'patch', object: result, patch: { spec: mergeDiff(result.spec, wanted) } };
 }
 
-export function isCreatedBy({ operation, result }: Facts<Target | undefined>): boolean {
+export function isCreatedBy({ operation, result }: OperationFacts<Target | undefined>): boolean {
   return (
     result !== undefined && result.metadata.annotations?.[createdByAnnotation] === operation.metadata.uid
   );
@@ -102,10 +102,10 @@ export function predictCopy<T extends Target>({ spec }: Operation, original: T):
 /** The spec of a copy, before `spec.to.patch`. */
 function buildCopySpec({ spec }: Target): object {
   if ('pool' in spec) return { pool: spec.pool, size: spec.size, contentType: spec.contentType };
-  return { ...withoutIdentity(spec), placement: undefined, running: false };
+  return { ...withoutMacAndIpAddresses(spec), placement: undefined, running: false };
 }
 
-function buildResult(facts: Facts): KubernetesObject & { readonly spec: object } {
+function buildResult(facts: OperationFacts): KubernetesObject & { readonly spec: object } {
   const { operation, target } = facts;
   const {
     metadata: { uid = '', namespace = '' },
@@ -129,17 +129,17 @@ function isImage(object: KubernetesObject): object is Image {
   return object.kind === images.kind;
 }
 
-function followCopy({ nowMs, operation }: Facts<Target | undefined>, result: Target): Step {
+function followCopy({ nowMs, operation }: OperationFacts<Target | undefined>, result: Target): Step {
   // A user has already changed the copy, so a failure, such as that of its start, must not delete it.
   if (hasDisk(result) && (result.metadata.generation ?? 1) > 1) return succeed();
   if (isGrantAwaited(operation, result, nowMs)) return { kind: 'wait', message: 'waiting for a grant' };
   // A stopped copy does not wait for a member with free capacity.
   const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > stalledAfterMs;
-  const unplaced = isInstance(result) && isOld ? findUnplaced(result) : undefined;
-  return unplaced === undefined ? follow(classifyProgress(result)) : fail('Unplaced', unplaced);
+  const unplaced = isInstance(result) && isOld ? findPlacementFailure(result) : undefined;
+  return unplaced === undefined ? planWaitUntilReady(classifyProgress(result)) : fail('Unplaced', unplaced);
 }
 
-function followImage(facts: Facts<Target | undefined>, { metadata: { name }, status }: Image): Step {
+function followImage(facts: OperationFacts<Target | undefined>, { metadata: { name }, status }: Image): Step {
   const isNew = isCreatedBy(facts);
   const { status: state, message = '' } = findCondition(status, isNew ? 'Ready' : 'UpToDate') ?? {};
   const hasResult = isNew

@@ -1,29 +1,29 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { findDeadlineMs } from '../api/operation-deadline.ts';
-import { findDueRequests } from '../api/storage/disk-requests.ts';
-import { nameSource } from '../api/storage/snapshot-source.ts';
-import { followCreated, isCreatedBy, planCopy } from './plan-copy.ts';
-import { planErase } from './plan-erase.ts';
+import { findPendingDiskRequests } from '../api/storage/disk-requests.ts';
+import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
+import { trackCreatedObject, isCreatedBy, planCopy } from './plan-copy.ts';
+import { planRestoreOrRebuild } from './plan-restore-or-rebuild.ts';
 import { planForceStop, planRestart } from './plan-power.ts';
 import { listCreatedVolumes } from './plan-volume-copies.ts';
 import {
   fail,
-  findHandedOver,
+  findDispatchedRequest,
   isInstance,
   readImage,
   succeed,
-  type Facts,
+  type OperationFacts,
   type Step,
   type Target,
 } from './step.ts';
 
-type AnyFacts = Facts<Target | undefined>;
+type AnyFacts = OperationFacts<Target | undefined>;
 
 /** How long the result of a step that has begun is awaited beyond the timeout, because the step takes effect anyway. */
 const overtimeMs = 3_600_000;
 /** The timeout of the cleanup. One that is rejected, or waits for an offline member, must not keep the operation running. */
-export const cleanupMs = 60_000;
+export const cleanupTimeoutMs = 60_000;
 
 /** Returns the next step, or undefined when the operation has ended and nothing is left to clean up. */
 export function planOperation(facts: AnyFacts): Step | undefined {
@@ -31,10 +31,10 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   const { spec, status } = operation;
   if (status?.outcome !== undefined) return planCleanup(facts);
   // Once the member has done its part, clear `status.operation`, so that the next operation need not wait for readiness.
-  const isOver = status?.applied === true && findHandedOver(facts) !== undefined;
+  const isOver = status?.applied === true && findDispatchedRequest(facts) !== undefined;
   if (target !== undefined && (isOver || facts.isOrphaned === true))
     return { kind: 'handOver', object: target, request: undefined };
-  const step = followCreated(facts) ?? planAction(facts);
+  const step = trackCreatedObject(facts) ?? planAction(facts);
   if (step.kind === 'applied' || step.kind === 'end') return step;
   if ((spec.cancel === true || operation.metadata.deletionTimestamp !== undefined) && !hasBegun(facts)) {
     const isTooLate = status?.applied === true && spec.to === undefined;
@@ -53,11 +53,11 @@ function planAction({ target, ...rest }: AnyFacts): Step {
     if (spec.action === 'ForceStop') return succeed();
     // Report success: after a rename the replaced disk still exists, and a failure would suggest that it is unchanged.
     if (spec.action === 'Restore' || spec.action === 'Rebuild')
-      return succeed(`the disk was replaced, and ${nameSource(spec.of)} was then renamed or deleted`);
+      return succeed(`the disk was replaced, and ${describeSnapshotSource(spec.of)} was then renamed or deleted`);
   }
-  if (target === undefined) return fail('Deleted', `${nameSource(spec.of)} was deleted`);
+  if (target === undefined) return fail('Deleted', `${describeSnapshotSource(spec.of)} was deleted`);
   const facts = { ...rest, target };
-  const ofInstance = facts as Facts<Instance>; // admission allows no volume for these actions
+  const ofInstance = facts as OperationFacts<Instance>; // admission allows no volume for these actions
   switch (facts.operation.spec.action) {
     case 'Restart':
       return planRestart(ofInstance);
@@ -65,7 +65,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
       return planForceStop(ofInstance);
     case 'Restore':
     case 'Rebuild':
-      return planErase(facts);
+      return planRestoreOrRebuild(facts);
     case 'Copy':
     case 'Publish':
       return planCopy(facts);
@@ -77,7 +77,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
 
 /** Whether the member has begun a step that it cannot undo. A step that keeps failing may be abandoned. */
 function hasBegun(facts: AnyFacts): boolean {
-  const { action, phase } = findHandedOver(facts) ?? {};
+  const { action, phase } = findDispatchedRequest(facts) ?? {};
   const reasonOf = (type: string): string | undefined => findCondition(facts.target?.status, type)?.reason;
   const { spec, status } = facts.operation;
   if (spec.to?.replace === true) return status?.applied === true && !isCreatedBy(facts);
@@ -92,14 +92,14 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     snapshot,
     nowMs,
   } = facts;
-  const isLate = nowMs - Date.parse(status?.finishedAt ?? '') > cleanupMs;
-  const request = findHandedOver(facts);
+  const isLate = nowMs - Date.parse(status?.finishedAt ?? '') > cleanupTimeoutMs;
+  const request = findDispatchedRequest(facts);
   if (target !== undefined && request !== undefined) {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
     const image = readImage(target);
     const { formerImage = image, phase } = request;
     // Revert `spec.image` only if this operation set it, and not another client or a pending `spec.rebuild`.
-    const isOwn = image === request.image && findDueRequests(target).rebuild === undefined;
+    const isOwn = image === request.image && findPendingDiskRequests(target).rebuild === undefined;
     if (isOwn && formerImage !== image && phase !== 'Done' && !isLate)
       return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };
     return { kind: 'handOver', object: target, request: undefined };

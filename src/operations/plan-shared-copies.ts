@@ -2,9 +2,9 @@ import { findCondition } from '../api/conditions.ts';
 import type { Image } from '../api/generated/image.ts';
 import { markRules } from '../api/generated/marks.ts';
 import type { Profile } from '../api/generated/profile.ts';
-import { holdersOf } from '../api/image/image-source.ts';
+import { membersWithImage } from '../api/image/image-source.ts';
 import { defaultProfile } from '../api/names.ts';
-import { copyOfAnnotation, isImage, isShareable, originalOf } from '../api/sharing.ts';
+import { copyOfAnnotation, isImage, isShareable, originalOfSharedCopy } from '../api/sharing.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 
@@ -34,7 +34,7 @@ export function planSharedCopies(
     return stored !== undefined && mergeDiff(stored, wanted) === undefined ? [] : [{ stored, wanted }];
   });
   const stale = present.filter(
-    (one) => !kept.has(one) && originalOf(one) !== undefined && one.metadata.deletionTimestamp === undefined,
+    (one) => !kept.has(one) && originalOfSharedCopy(one) !== undefined && one.metadata.deletionTimestamp === undefined,
   );
   return [...stale.map((stored) => ({ stored, wanted: release(stored) })), ...changes];
 }
@@ -61,7 +61,7 @@ function listNames(original: Shared): readonly string[] {
  */
 function isCopyOf(one: Shared, original: Shared): boolean {
   if (one.metadata.deletionTimestamp !== undefined) return false;
-  const isMarked = originalOf(one) === original.metadata.name;
+  const isMarked = originalOfSharedCopy(one) === original.metadata.name;
   if (isImage(one) && isImage(original)) return isMarked && one.spec.digest === original.status?.digest;
   return isMarked || one.metadata.name === defaultProfile;
 }
@@ -88,7 +88,7 @@ function buildCopy(
 function buildImageSpec(original: Image, { spec: before, status }: Partial<Image>): Image['spec'] {
   const { type, description } = original.spec;
   const former = before?.source.member;
-  const holders = holdersOf(original);
+  const holders = membersWithImage(original);
   const member = status?.digest !== undefined || holders.includes(former ?? '') ? former : holders[0];
   const digest = original.status?.digest;
   return { source: { file: 'shared', member }, digest, type, description };

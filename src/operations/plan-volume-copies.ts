@@ -1,9 +1,9 @@
 // The volumes of a Copy with `spec.withVolumes`. They are created before the instance, which could otherwise start without them.
 import {
-  listVolumeParts,
+  listCapturedVolumes,
   nameVolumeCopy,
-  redirectVolumes,
-  findMissingPart,
+  retargetVolumeDevices,
+  explainMissingVolumeSnapshot,
   isWritable,
   listWritableVolumes,
 } from '../api/capture/with-volumes.ts';
@@ -12,23 +12,23 @@ import { volumeSpecForImport } from '../api/formats/export-index.ts';
 import type { InstanceSpec, Instance } from '../api/generated/instance.ts';
 import type { Operation } from '../api/generated/operation.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { expandPresent } from '../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
 import { valueAt } from '../base/json-object.ts';
-import { type Facts, type Step, type Target, createdByAnnotation, fail } from './step.ts';
+import { type OperationFacts, type Step, type Target, createdByAnnotation, fail } from './step.ts';
 
 /** Returns undefined once each volume has its copy. */
-export function planVolumeCopies(facts: Facts): Step | undefined {
+export function planVolumeCopies(facts: OperationFacts): Step | undefined {
   const { operation, snapshot, target, profiles = [], volumes = [] } = facts;
   const { to, withVolumes } = operation.spec;
   if (withVolumes !== true || snapshot === undefined) return undefined;
   const find = (name: string): StorageVolume | undefined =>
     volumes.find(({ metadata }) => metadata.name === name);
-  const { devices } = expandPresent(target as Instance, (name) =>
+  const { devices } = expandWithExistingProfiles(target as Instance, (name) =>
     profiles.find(({ metadata }) => metadata.name === name),
   ); // by admission
   const attached = listWritableVolumes(devices).filter((name) => isWritable(find(name)));
-  const parts = listVolumeParts(snapshot);
-  const missing = findMissingPart(snapshot);
+  const parts = listCapturedVolumes(snapshot);
+  const missing = explainMissingVolumeSnapshot(snapshot);
   if (missing !== undefined) return fail('NoVolumes', missing);
   // The copy gets the current devices, so it would share a volume that was attached since.
   const late = attached.find((name) => !parts.some((part) => part.name === name));
@@ -75,24 +75,24 @@ function buildVolume(
 
 /** Returns the copy's spec, with its own volumes in place of the original's. */
 export function withVolumeCopies(
-  { operation, snapshot, profiles = [] }: Facts,
+  { operation, snapshot, profiles = [] }: OperationFacts,
   spec: InstanceSpec,
 ): InstanceSpec {
   const { to, withVolumes } = operation.spec;
   if (withVolumes !== true) return spec;
-  const { devices } = expandPresent({ spec }, (name) =>
+  const { devices } = expandWithExistingProfiles({ spec }, (name) =>
     profiles.find(({ metadata }) => metadata.name === name),
   );
   const names = new Map(
-    listVolumeParts(snapshot).map(({ name }) => [name, nameVolumeCopy(to?.name ?? '', name)]),
+    listCapturedVolumes(snapshot).map(({ name }) => [name, nameVolumeCopy(to?.name ?? '', name)]),
   );
-  return { ...spec, devices: { ...spec.devices, ...redirectVolumes(devices, names) } };
+  return { ...spec, devices: { ...spec.devices, ...retargetVolumeDevices(devices, names) } };
 }
 
 export function listCreatedVolumes({
   operation,
   volumes = [],
-}: Facts<Target | undefined>): readonly StorageVolume[] {
+}: OperationFacts<Target | undefined>): readonly StorageVolume[] {
   return volumes.filter(
     ({ metadata }) => metadata.annotations?.[createdByAnnotation] === operation.metadata.uid,
   );

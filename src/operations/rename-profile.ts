@@ -6,7 +6,7 @@ import { instances, instanceSets, profiles } from '../api/generated/resources.ts
 import type { Profile } from '../api/generated/profile.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { followRename } from '../runtime/follow-rename.ts';
+import { propagateRename } from '../runtime/propagate-rename.ts';
 
 interface Connection {
   readonly clusterApi: ClusterApi;
@@ -43,7 +43,7 @@ export async function renameProfile(
     !isDeepStrictEqual(existing.spec, spec)
   )
     throw new UsageError(`profile "${name}" already exists`);
-  await followRename(clusterApi, { from: { kind, namespace, name: former }, to: name }, signal, {
+  await propagateRename(clusterApi, { from: { kind, namespace, name: former }, to: name }, signal, {
     onRefused(object, error) {
       if (object.kind === instances.kind) throw error;
     },

@@ -1,7 +1,7 @@
 import type { Operation } from '../api/generated/operation.ts';
 import { operations } from '../api/generated/resources.ts';
-import { referToTarget } from '../api/operation.ts';
-import { findDueRequests, readDiskID } from '../api/storage/disk-requests.ts';
+import { buildTargetReference } from '../api/operation.ts';
+import { findPendingDiskRequests, readDiskID } from '../api/storage/disk-requests.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import { hasDisk, type Target } from './step.ts';
 
@@ -10,7 +10,7 @@ export function listSpecOperations(target: Target): readonly Operation[] {
   // The restores of a held object belong to its Transfer, which reports on them itself.
   if (!hasDisk(target) || target.spec.hold !== undefined || target.metadata.deletionTimestamp !== undefined)
     return [];
-  const { rebuild, restore } = findDueRequests(target);
+  const { rebuild, restore } = findPendingDiskRequests(target);
   const { name, namespace = '', uid } = target.metadata;
   const requests = [
     ...(rebuild === undefined ? [] : [{ action: 'Rebuild', request: rebuild } as const]),
@@ -25,6 +25,6 @@ export function listSpecOperations(target: Target): readonly Operation[] {
       namespace,
       name: `${name.slice(0, 200)}-${request.action.toLowerCase()}-${sha256Hex(JSON.stringify([uid, request])).slice(0, 8)}`,
     },
-    spec: { ...request, of: referToTarget(target), diskID: readDiskID(target) },
+    spec: { ...request, of: buildTargetReference(target), diskID: readDiskID(target) },
   }));
 }

@@ -5,7 +5,7 @@ import type { Operation, OperationStatusOutcome } from '../api/generated/operati
 import type { Profile } from '../api/generated/profile.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { claimedReason, describeClaim, findClaim, isFinalClaim } from '../api/instance/claim.ts';
+import { claimedReason, describeClaim, findDisruptionClaim, claimRemovesInstance } from '../api/instance/claim.ts';
 import { classifyProgress, type Progress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 
@@ -15,7 +15,7 @@ export const createdByAnnotation = 'muster.dev/created-by-operation';
 export type Target = Instance | StorageVolume;
 
 /** The objects that decide an operation's next step, as just read. */
-export interface Facts<T extends Target | undefined = Target> {
+export interface OperationFacts<T extends Target | undefined = Target> {
   readonly operation: Operation;
   readonly target: T;
   /** The snapshot that the operation names, or its temporary one. */
@@ -73,7 +73,7 @@ export function fail(reason: string, message: string): End {
 }
 
 /** Follows an object until it is ready. `prefix` tells the user what has already happened if it stalls. */
-export function follow(progress: Progress, prefix = ''): Step {
+export function planWaitUntilReady(progress: Progress, prefix = ''): Step {
   // The Operation's message is never updated afterwards, so it must not describe a transient state.
   if (progress.kind === 'done') return succeed(progress.isTransient === true ? '' : progress.lacks);
   const { isMemberOffline, isStalled, message } = progress;
@@ -82,31 +82,31 @@ export function follow(progress: Progress, prefix = ''): Step {
 }
 
 /** The request that this operation has handed to the member, if any. */
-export function findHandedOver({
+export function findDispatchedRequest({
   operation,
   target,
-}: Facts<Target | undefined>): InstanceStatusOperation | undefined {
+}: OperationFacts<Target | undefined>): InstanceStatusOperation | undefined {
   const request = target?.status?.operation;
   return request?.uid === operation.metadata.uid ? request : undefined;
 }
 
 /** Returns undefined once the operation may take the instance's claim, or already has it. */
-export function planClaimWait(facts: Facts): Step | undefined {
+export function planClaimWait(facts: OperationFacts): Step | undefined {
   const { operation, target } = facts;
-  const claim = isInstance(target) && findHandedOver(facts) === undefined ? findClaim(target) : undefined;
+  const claim = isInstance(target) && findDispatchedRequest(facts) === undefined ? findDisruptionClaim(target) : undefined;
   if (claim === undefined || operation.status?.applied === true) return undefined;
   if (claim.uid !== undefined && claim.uid === operation.metadata.annotations?.[restoredByAnnotation])
     return undefined;
-  if (isFinalClaim(claim)) return fail(claimedReason, describeClaim(claim));
+  if (claimRemovesInstance(claim)) return fail(claimedReason, describeClaim(claim));
   const progress = classifyProgress(target);
   return progress.kind === 'waiting' && progress.isMemberOffline
-    ? follow(progress)
+    ? planWaitUntilReady(progress)
     : { kind: 'wait', message: describeClaim(claim) };
 }
 
 /** A member carries out one request per instance or volume at a time. */
-export function handOver(
-  { operation: { metadata }, target }: Facts,
+export function dispatchRequestToMember(
+  { operation: { metadata }, target }: OperationFacts,
   request: Omit<InstanceStatusOperation, 'name' | 'uid'>,
 ): Step {
   const other = target.status?.operation;
@@ -119,7 +119,7 @@ export function handOver(
 }
 
 export function waitForMember(target: Target, progress: Progress): Step {
-  const step = follow(progress);
+  const step = planWaitUntilReady(progress);
   return step.kind === 'wait'
     ? step
     : { kind: 'wait', message: `waiting for member ${target.status?.member ?? ''}` };

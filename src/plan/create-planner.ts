@@ -1,17 +1,17 @@
 import { apiError } from '../api/api-error.ts';
 import { findRateLimitKey } from '../apiserver/authn/user.ts';
 import type { Planner } from '../apiserver/planner.ts';
-import { Counts } from '../base/counts.ts';
+import { KeyedCounters } from '../base/counts.ts';
 import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { answerPlan } from './answer-plan.ts';
+import { computePlanResult } from './compute-plan-result.ts';
 import { listWarnings } from './warn.ts';
 
 // Concurrent plans are limited, because a plan needs no permission, and decodes every instance of the cluster.
 const plansAtOnce = { total: 8, perUser: 2 };
 
 export function createPlanner(logger: Logger): Planner {
-  const running = new Counts();
+  const running = new KeyedCounters();
   return {
     async answerPlan(deps, exchange, user) {
       const holder = findRateLimitKey(user.name);
@@ -20,7 +20,7 @@ export function createPlanner(logger: Logger): Planner {
           retryAfterSeconds: 1,
         });
       const release = running.add(holder);
-      return answerPlan(deps, exchange, user).finally(release);
+      return computePlanResult(deps, exchange, user).finally(release);
     },
     forecastWrite: (deps, user, write) =>
       listWarnings(deps, user, write).catch((error: unknown) => {

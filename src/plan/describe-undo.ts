@@ -5,7 +5,7 @@ import { clusterName } from '../api/names.ts';
 import { readRetentionHours } from '../api/storage/trash.ts';
 import type { StoreView } from '../apiserver/admission/store-view.ts';
 import { valueAt } from '../base/json-object.ts';
-import { findPool, isVolume, type Disk, findPart } from './disk-places.ts';
+import { findPool, isVolume, type Disk, findPoolMemberStatus } from './disk-places.ts';
 /** Returns what a Warning adds to the erasure of a disk: until when it can be undone, or why perhaps not. */
 export function describeUndo(
   before: StoreView,
@@ -24,7 +24,7 @@ export function describeUndo(
   )
     return '';
   const pool = findPool(before, disk) ?? '';
-  if (findPart(view, pool, disk.status?.member)?.shortOfSpace === true)
+  if (findPoolMemberStatus(view, pool, disk.status?.member)?.shortOfSpace === true)
     return `; it cannot be undone reliably, because pool ${pool} is short of space`;
   const until = formatTimestamp(nowMs + hours * 3_600_000);
   return `; "muster trash restore" can undo that for ${hours} hour${hours === 1 ? '' : 's'}, until ${until}`;

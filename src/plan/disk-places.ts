@@ -2,7 +2,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
 import type { StoragePoolStatusMember } from '../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { expandPresent } from '../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
 import { findRootDisk } from '../api/instance/root-disk.ts';
 import type { StoreView } from '../apiserver/admission/store-view.ts';
 
@@ -15,11 +15,11 @@ export function isVolume(disk: Disk): disk is StorageVolume {
 export function findPool(view: StoreView, disk: Disk): string | undefined {
   return isVolume(disk)
     ? disk.spec.pool
-    : findRootDisk(expandPresent(disk, (name) => view.get(profiles, { ...disk.metadata, name })).devices)
+    : findRootDisk(expandWithExistingProfiles(disk, (name) => view.get(profiles, { ...disk.metadata, name })).devices)
         ?.pool;
 }
 
-export function findPart(
+export function findPoolMemberStatus(
   view: StoreView,
   pool: string,
   member: string | undefined,

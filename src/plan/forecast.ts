@@ -6,18 +6,18 @@ import { isDeleting } from '../reconcilers/finalizers.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { assumeReady } from './effects/assume-ready.ts';
 import { ControllerForecast } from './effects/controllers.ts';
-import { followDeletions } from './effects/deletions.ts';
-import { listFollowers } from './effects/followers.ts';
-import { followFormerNamespaces } from './effects/former-namespaces.ts';
-import { followForwards } from './effects/forwards.ts';
-import { followHosts } from './effects/hosts.ts';
-import { followProtection, mayWeakenHealing } from './effects/protection.ts';
+import { forecastCascadingDeletions } from './effects/deletions.ts';
+import { listDependentInstances } from './effects/followers.ts';
+import { forecastNamespaceNameReuse } from './effects/former-namespaces.ts';
+import { forecastForwardEffects } from './effects/forwards.ts';
+import { forecastHostAgentActions } from './effects/hosts.ts';
+import { forecastProtectionLoss, mayWeakenHealing } from './effects/protection.ts';
 import type { SendAsController } from './effects/refused-replicas.ts';
-import { followSets } from './effects/replicas.ts';
-import { followRequests } from './effects/requests.ts';
-import { followStarts } from './effects/starts.ts';
-import { followSubvolumes } from './effects/subvolumes.ts';
-import { followTrashDrops } from './effects/trash.ts';
+import { forecastInstanceSetRollouts } from './effects/replicas.ts';
+import { forecastActionRequests } from './effects/requests.ts';
+import { forecastBlockedStarts } from './effects/starts.ts';
+import { forecastSubvolumeLoss } from './effects/subvolumes.ts';
+import { forecastTrashEvictions } from './effects/trash.ts';
 import type { Scenario } from './scenario.ts';
 
 interface ForecastDeps {
@@ -32,10 +32,10 @@ export async function forecastAll(
   scenario: Scenario,
   { send, registry, clock, signal }: ForecastDeps,
 ): Promise<void> {
-  followDeletions(scenario, registry);
-  followRequests(scenario);
+  forecastCascadingDeletions(scenario, registry);
+  forecastActionRequests(scenario);
   assumeReady(scenario);
-  const inPlace = await followSets(scenario, send);
+  const inPlace = await forecastInstanceSetRollouts(scenario, send);
   const written = scenario
     .listTransitions()
     .flatMap(({ before, after }) => (after ?? before)?.metadata ?? []);
@@ -44,17 +44,17 @@ export async function forecastAll(
   const candidates = namespaces.has(undefined)
     ? view.list(instances)
     : [...namespaces].flatMap((namespace) => view.list(instances, namespace));
-  const outages = await followHosts(scenario, candidates.filter(isLasting), inPlace);
+  const outages = await forecastHostAgentActions(scenario, candidates.filter(isLasting), inPlace);
   signal.throwIfAborted();
   forecastRisks(scenario, clock);
   using controllers = new ControllerForecast(scenario, clock);
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
   await controllers.placeWaiting();
-  followTrashDrops(scenario);
+  forecastTrashEvictions(scenario);
   await controllers.followSurvival();
-  followStarts(scenario);
-  followForwards(scenario, outages);
+  forecastBlockedStarts(scenario);
+  forecastForwardEffects(scenario, outages);
 }
 
 /**
@@ -66,12 +66,12 @@ export async function forecastDisruptions(
   { clock, registry }: Pick<ForecastDeps, 'clock' | 'registry'>,
   send?: SendAsController,
 ): Promise<void> {
-  followDeletions(scenario, registry);
-  followRequests(scenario);
+  forecastCascadingDeletions(scenario, registry);
+  forecastActionRequests(scenario);
   assumeReady(scenario);
-  const inPlace = await followSets(scenario, send);
+  const inPlace = await forecastInstanceSetRollouts(scenario, send);
   const written = listWritten(scenario);
-  const outages = await followHosts(scenario, [...written, ...listFollowers(scenario)], inPlace);
+  const outages = await forecastHostAgentActions(scenario, [...written, ...listDependentInstances(scenario)], inPlace);
   forecastRisks(scenario, clock);
   const mayMove =
     written.some((instance) => findDesiredMember(instance) !== undefined) ||
@@ -80,15 +80,15 @@ export async function forecastDisruptions(
     using controllers = new ControllerForecast(scenario, clock);
     await controllers.followMoves();
   }
-  followStarts(scenario);
-  followForwards(scenario, outages);
+  forecastBlockedStarts(scenario);
+  forecastForwardEffects(scenario, outages);
 }
 
 /** Records only what puts data at risk. */
 export function forecastRisks(scenario: Scenario, clock: Clock): void {
-  followProtection(scenario);
-  followSubvolumes(scenario);
-  followFormerNamespaces(scenario);
+  forecastProtectionLoss(scenario);
+  forecastSubvolumeLoss(scenario);
+  forecastNamespaceNameReuse(scenario);
   if (!mayWeakenHealing(scenario)) return;
   using controllers = new ControllerForecast(scenario, clock);
   controllers.followHealing();

@@ -11,12 +11,12 @@ import type { Authorizer } from '../apiserver/authz/authorizer.ts';
 import { matchesLabels, parseLabelSelector } from '../apiserver/selectors/label-selector.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import { gitFieldManager } from '../manifests/git/find-drift.ts';
-import { listPruned } from '../manifests/git/list-pruned.ts';
+import { listObjectsToPrune } from '../manifests/git/list-objects-to-prune.ts';
 import { parseCommit, type ParsedCommit } from '../manifests/git/parse-commit.ts';
 import { planCommit } from '../manifests/git/plan-commit.ts';
 import { inventoryIdOf } from '../manifests/git/stored-commit.ts';
 import { inventoryName, parseInventory } from '../manifests/inventory.ts';
-import { listDefined, listKinds, type Kinds } from '../manifests/kinds.ts';
+import { listKindsOfCrd, listKinds, type KindResolver } from '../manifests/kinds.ts';
 import { formatRef, refOf } from '../manifests/object-ref.ts';
 import type { ManifestObject } from '../manifests/parse-manifest.ts';
 import { formatBriefly } from '../manifests/problems-condition.ts';
@@ -29,7 +29,7 @@ export interface ListedChange extends PlanChange, Partial<Pick<ManifestObject, '
 export interface ChangeList {
   /** The changes, in the order in which they would be sent. */
   readonly changes: readonly ListedChange[];
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   readonly serverSide: PlanSpec['serverSide'];
   readonly warnings: readonly Diagnostic[];
 }
@@ -58,7 +58,7 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
     ),
     ...given,
   ];
-  const kinds = listKinds(definitions).including(written.flatMap(({ object }) => listDefined(object)));
+  const kinds = listKinds(definitions).including(written.flatMap(({ object }) => listKindsOfCrd(object)));
   refuseProblems(written.flatMap(findUnnamed));
   const changes = written.map((change) => ({ ...change, object: kinds.complete(change.object, namespace) }));
   if (spec.repository !== undefined) {
@@ -73,7 +73,7 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
 async function listAsRepository(
   name: { readonly name: string; readonly namespace: string },
   parsed: ParsedCommit,
-  kinds: Kinds,
+  kinds: KindResolver,
   { sandbox, signal, user }: Caller,
 ): Promise<ChangeList> {
   sandbox.checkMayRead(user, gitRepositories, name);
@@ -83,7 +83,7 @@ async function listAsRepository(
   const plan = planCommit(repository, parsed, kinds);
   refuseProblems(plan.problems);
   const inventory = parseInventory(sandbox.peek(configMaps, inventoryName(inventoryIdOf(repository))));
-  const pruned = await listPruned(
+  const pruned = await listObjectsToPrune(
     { get: (resource, ref) => Promise.resolve(sandbox.peek(resource, ref)) },
     { repository, kinds, before: inventory, after: plan.inventory },
     signal,

@@ -9,7 +9,7 @@ import type { User } from '../apiserver/authn/user.ts';
 import { forbidden } from '../apiserver/authz/authorizer.ts';
 import { createPolicyCache } from '../apiserver/authz/policy-cache.ts';
 import { attributesOf } from '../apiserver/authz/request-attributes.ts';
-import { OwnerLimits } from '../apiserver/flow/owner-limits.ts';
+import { TenantWriteLimits } from '../apiserver/flow/tenant-write-limits.ts';
 import type { AnyRequest, Exchange } from '../apiserver/http/exchange.ts';
 import { parseRequestInfo } from '../apiserver/http/request-info.ts';
 import { createQuotas } from '../apiserver/quota/quotas.ts';
@@ -49,7 +49,7 @@ export class Sandbox implements Disposable {
       forecastWrite: undefined,
       policies: this.#opened.adopt(createPolicyCache(store), close),
       quotas: this.#opened.adopt(createQuotas(store), close),
-      ownerLimits: new OwnerLimits(deps.clock),
+      ownerLimits: new TenantWriteLimits(deps.clock),
     };
   }
 

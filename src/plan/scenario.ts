@@ -13,12 +13,12 @@ import { describeUndo } from './describe-undo.ts';
 import type { OverlayStore } from './overlay-store.ts';
 
 /** One written object. `before` is absent if it is created, and `after` if it is deleted or being deleted. */
-export interface Transition<T extends KubernetesObject = KubernetesObject> {
+export interface ObjectTransition<T extends KubernetesObject = KubernetesObject> {
   readonly before: T | undefined;
   readonly after: T | undefined;
 }
 
-export interface Affected extends PlannedObject {
+export interface AffectedObject extends PlannedObject {
   readonly effects: Effect[];
   /** The request names the object, so the caller sees its effects even without the permission to read it. */
   readonly isRequested?: boolean;
@@ -29,7 +29,7 @@ export class Scenario {
   readonly store: OverlayStore;
   readonly before: StoreView;
   readonly #nowMs: number;
-  readonly #affected = new Map<string, Affected>();
+  readonly #affected = new Map<string, AffectedObject>();
   /** Decoded objects are cached, because each stage of the forecast lists the transitions again. */
   readonly #decode = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
 
@@ -45,7 +45,7 @@ export class Scenario {
   }
 
   /** Lists the written objects of a kind, or of all kinds if none is given. */
-  listTransitions<T extends KubernetesObject>(resource?: Resource<T>): readonly Transition<T>[] {
+  listTransitions<T extends KubernetesObject>(resource?: Resource<T>): readonly ObjectTransition<T>[] {
     const prefix = resource === undefined ? '/registry/' : prefixOf(resource);
     const read = (entry: StoredEntry | undefined): T | undefined => {
       const object = entry && (this.#decode(entry) as T); // validated when written
@@ -111,11 +111,11 @@ export class Scenario {
     return this.#find(resource, name)?.effects ?? [];
   }
 
-  listAffected(): readonly Affected[] {
+  listAffected(): readonly AffectedObject[] {
     return [...this.#affected.values()];
   }
 
-  #find({ apiVersion, kind }: Resource<KubernetesObject>, metadata: ObjectName): Affected | undefined {
+  #find({ apiVersion, kind }: Resource<KubernetesObject>, metadata: ObjectName): AffectedObject | undefined {
     return this.#affected.get(formatRef(refOf({ apiVersion, kind, metadata })));
   }
 }

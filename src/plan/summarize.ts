@@ -1,7 +1,7 @@
 import { effectTypes, levelOfEffects, plans, type Plan } from '../api/plan.ts';
 import type { WriteDeps } from '../apiserver/admission/admission-rule.ts';
 import type { User } from '../apiserver/authn/user.ts';
-import type { Affected, Scenario } from './scenario.ts';
+import type { AffectedObject, Scenario } from './scenario.ts';
 
 export interface Reader extends Pick<WriteDeps, 'authorizer' | 'registry'> {
   readonly user: User;
@@ -31,7 +31,7 @@ export function summarize(scenario: Scenario, reader: Reader, warnings: readonly
 }
 
 export function isVisible(
-  { apiVersion, kind, name, namespace, isRequested }: Affected,
+  { apiVersion, kind, name, namespace, isRequested }: AffectedObject,
   { authorizer, registry, user }: Reader,
 ): boolean {
   if (isRequested === true) return true;

@@ -10,11 +10,11 @@ import { metadataOf } from '../apiserver/registry/metadata-of.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { asText, valueAt, type JsonObject } from '../base/json-object.ts';
-import { enumerate } from '../reconcilers/in-use.ts';
+import { formatTruncatedNames } from '../reconcilers/in-use.ts';
 import { forecastDisruptions, forecastRisks } from './forecast.ts';
 import { OverlayStore } from './overlay-store.ts';
 import { Sandbox } from './sandbox.ts';
-import { Scenario, type Affected } from './scenario.ts';
+import { Scenario, type AffectedObject } from './scenario.ts';
 import { isVisible } from './summarize.ts';
 
 /** The types are ordered by severity, because a client shows only a limited number of warnings. */
@@ -59,7 +59,7 @@ export async function listWarnings(
   });
 }
 
-function isWarned({ effects, kind }: Affected, { type, cause, network }: Effect): boolean {
+function isWarned({ effects, kind }: AffectedObject, { type, cause, network }: Effect): boolean {
   // A stop that the write itself requests needs no warning.
   if (type === 'Stop') return cause !== undefined || network !== undefined;
   // A new reference to a missing object has its own Warning.
@@ -125,14 +125,14 @@ function readRequest(object: JsonObject): object {
 }
 
 function nameObjects(
-  all: readonly Affected[],
-  visible: readonly Affected[],
+  all: readonly AffectedObject[],
+  visible: readonly AffectedObject[],
   home: string | undefined,
 ): string {
   const names = visible.map(({ name, namespace }) =>
     namespace === undefined || namespace === home ? name : `${namespace}/${name}`,
   );
   const hidden = all.length - visible.length;
-  const parts = [enumerate(names), hidden === 0 ? '' : `(${hidden} that you may not read)`];
+  const parts = [formatTruncatedNames(names), hidden === 0 ? '' : `(${hidden} that you may not read)`];
   return [all[0]?.kind ?? '', ...parts].filter((part) => part !== '').join(' ');
 }

@@ -1,4 +1,4 @@
-import { enumerate } from './in-use.ts';
+import { formatTruncatedNames } from './in-use.ts';
 import type { ObjectMeta } from '../api/meta.ts';
 import type { Outcome, Step } from './step.ts';
 
@@ -28,13 +28,13 @@ export function createdOnMembers(
   );
   const [first] = broken;
   if (first !== undefined) {
-    const message = `${enumerate(broken.map(({ name }) => name))}: ${first.message ?? 'failed without a message'}`;
+    const message = `${formatTruncatedNames(broken.map(({ name }) => name))}: ${first.message ?? 'failed without a message'}`;
     return { kind: 'blocked', reason: `Member${first.state}`, message, isStalled: true };
   }
   const isDone = (part: MemberPart | undefined): boolean => part?.state === 'Created' && isUpToDate(part);
   const pending = online.filter((name) => !isDone(partOf.get(name)));
   if (pending.length > 0)
-    return { kind: 'blocked', reason: 'Creating', message: `waiting for ${enumerate(pending)}` };
+    return { kind: 'blocked', reason: 'Creating', message: `waiting for ${formatTruncatedNames(pending)}` };
   if (online.length === 0) return { kind: 'blocked', reason: 'NoMembers', message: 'no member is online' };
   return {
     kind: 'settled',
@@ -72,7 +72,7 @@ interface WithMemberParts {
 }
 
 /** `Ready` of a pool or a network. */
-export const ready: Step<WithMemberParts, ReadyDeps> = {
+export const poolOrNetworkReadyStep: Step<WithMemberParts, ReadyDeps> = {
   condition: 'Ready',
   run: ({ metadata, status }, { listOnlineMembers }) =>
     createdOnMembers(status.members ?? [], listOnlineMembers(), metadata.generation),

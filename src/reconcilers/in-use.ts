@@ -1,4 +1,4 @@
-import { findCondition, type ConditionText, type Conditioned } from '../api/conditions.ts';
+import { findCondition, type ConditionText, type ObjectWithConditions } from '../api/conditions.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { inUseFinalizer } from '../api/names.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from './finalizers.ts';
@@ -14,7 +14,7 @@ export interface InUseDeps {
 const namesShown = 3;
 
 /** Keeps the object from disappearing while something refers to it or a member still has to clean up. */
-export const protection: Step<KubernetesObject, InUseDeps> = {
+export const inUseProtectionStep: Step<KubernetesObject, InUseDeps> = {
   run(draft, { listUsers, listHolders }) {
     const { metadata } = draft;
     if (!isDeleting(metadata)) addFinalizer(metadata, inUseFinalizer);
@@ -33,7 +33,7 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
     const users = listUsers(draft);
     const deleting = isDeleting(draft.metadata);
     if (users.length > 0) {
-      const message = deleting ? `Deleting: used by ${enumerate(users)}` : `used by ${nameSome(users)}`;
+      const message = deleting ? `Deleting: used by ${formatTruncatedNames(users)}` : `used by ${nameSome(users)}`;
       return { kind: 'settled', reason: deleting ? 'DeletionBlocked' : 'Referenced', message };
     }
     const holders = deleting ? listHolders(draft) : [];
@@ -42,19 +42,19 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
     return {
       kind: 'settled',
       reason: 'CleaningUp',
-      message: `Deleting: being removed from ${enumerate(holders)}`,
+      message: `Deleting: being removed from ${formatTruncatedNames(holders)}`,
     };
   },
 };
 
 /** Returns `Ready` for an object that is being deleted, so that listings show what blocks it. Undefined if nothing does. */
-export function summarizeDeletion({ metadata, status }: Conditioned): ConditionText | undefined {
+export function summarizeDeletion({ metadata, status }: ObjectWithConditions): ConditionText | undefined {
   const condition = findCondition(status, 'InUse');
   if (!isDeleting(metadata) || condition?.status !== 'True') return undefined;
   return { status: 'False', reason: condition.reason, message: condition.message };
 }
 
-export function enumerate(names: readonly string[]): string {
+export function formatTruncatedNames(names: readonly string[]): string {
   const shown = firstOf(names).join(', ');
   return names.length > namesShown ? `${shown} and ${names.length - namesShown} more` : shown;
 }

@@ -30,7 +30,7 @@ export interface Client {
 }
 
 /** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
-export const temporaryMs = longestDiskWorkMs + 24 * 3_600_000;
+export const temporaryObjectTtlMs = longestDiskWorkMs + 24 * 3_600_000;
 const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember', 'NotAllowed'];
 const pollMs = 300;
 
@@ -101,7 +101,7 @@ export function describeState({ metadata: { name }, status }: Awaited): string {
 }
 
 /** A dry run, in which the API checks permissions, quotas and restrictions. */
-export function tryCreate<T extends KubernetesObject>(
+export function dryRunCreate<T extends KubernetesObject>(
   { clusterApi, signal }: Client,
   resource: Resource<T>,
   object: T,

@@ -13,7 +13,7 @@ import { readyCondition } from '../api/report-condition.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { briefLine } from '../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -25,7 +25,7 @@ import { ownKeys } from '../runtime/key-stream.ts';
 import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import { longestRunMs } from './apply/claim-instances.ts';
+import { maxRestoreDurationMs } from './apply/claim-instances.ts';
 import { finishSwaps } from './apply/swap-disks.ts';
 import { findConflicts } from './plan/plan-refill.ts';
 import type { Job } from './restore-job.ts';
@@ -61,7 +61,7 @@ export async function reconcileRestores(deps: RestoreDeps, signal: AbortSignal):
     workers: 8,
     spareWorkers: 8,
     namespaceOf: (name) => findShare(informer.get(name)),
-    deadlineMs: longestRunMs,
+    deadlineMs: maxRestoreDurationMs,
     clock,
     random,
     logger,
@@ -236,7 +236,7 @@ async function writeStatus(
     )
       throw new Error('another member has taken over the restore');
     const status = { ...structuredClone(stored.status), reading: undefined, ...fields };
-    const text = { reason, message: briefLine(message, 2_000) };
+    const text = { reason, message: sanitizeAndTruncateLine(message, 2_000) };
     const isSuccess = fields.phase === 'Succeeded';
     setCondition(
       status,

@@ -6,7 +6,7 @@ import { backupRestores } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
-import type { WhileIdle } from '../base/fair-queue.ts';
+import type { ReleaseWorkerWhile } from '../base/fair-queue.ts';
 import { electionReasons, retryDuringElection } from '../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { listAll, read, type Client } from './client.ts';
@@ -26,7 +26,7 @@ export interface Job {
    * allowed to list objects.
    */
   readonly created?: KubernetesObject[];
-  readonly whileIdle: WhileIdle;
+  readonly whileIdle: ReleaseWorkerWhile;
 }
 
 /**
@@ -52,7 +52,7 @@ export function isCreatedBy({ restore }: Pick<Job, 'restore'>, { metadata }: Kub
 }
 
 /** Creates the object exactly once, with the mark by which a failed restore finds it. */
-export async function createMarked<T extends KubernetesObject>(
+export async function createWithRestoreMarker<T extends KubernetesObject>(
   job: Job,
   resource: Resource<T>,
   object: T,
@@ -139,7 +139,7 @@ export async function reread<T extends KubernetesObject>(
   return seen;
 }
 
-export function listPresent<T extends KubernetesObject>(
+export function listExistingObjects<T extends KubernetesObject>(
   { own }: Job,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
@@ -147,11 +147,11 @@ export function listPresent<T extends KubernetesObject>(
 }
 
 /** Lists at least the objects that the job has created or claimed. */
-export async function listTouched<T extends KubernetesObject>(
+export async function listCreatedOrClaimedObjects<T extends KubernetesObject>(
   job: Job,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
-  if (job.created === undefined) return listPresent(job, resource);
+  if (job.created === undefined) return listExistingObjects(job, resource);
   const reads = selectKind(job.created, resource).map(({ metadata }) =>
     read(job.own, resource, metadata.name),
   );

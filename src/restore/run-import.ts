@@ -5,8 +5,8 @@ import { describeError } from '../base/describe-error.ts';
 import { applyPlan } from './apply/apply-plan.ts';
 import { releaseImage } from './apply/stage-disk.ts';
 import { describeState, isReady, type Client } from './client.ts';
-import type { ImportOrder } from './plan/plan-import.ts';
-import { ignoreCancellation, listTouched, startJob, type Job } from './restore-job.ts';
+import type { ImportRequest } from './plan/plan-import.ts';
+import { ignoreCancellation, listCreatedOrClaimedObjects, startJob, type Job } from './restore-job.ts';
 import { receiveExport, type Upload } from './sources/export-source.ts';
 import type { Source } from './sources/source.ts';
 import { undoRestore } from './undo-restore.ts';
@@ -18,7 +18,7 @@ import { undoRestore } from './undo-restore.ts';
  */
 export async function importArchive(
   client: Client,
-  order: ImportOrder,
+  order: ImportRequest,
   upload: Upload,
   report: (status: ImportStatus) => void,
 ): Promise<void> {
@@ -70,7 +70,7 @@ async function undo(job: Job, error: unknown): Promise<string> {
 }
 
 async function leave(job: Job, name: string, error: unknown): Promise<string> {
-  for (const image of await listTouched(job, images).catch(() => [])) await releaseImage(job, image, true);
+  for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => [])) await releaseImage(job, image, true);
   // A conflict means that the imported object was deleted.
   const advice = `; the import continues once that is fixed, or delete ${name} to cancel it`;
   return `${describeError(error)}${isApiError(error, 'Conflict') ? '' : advice}`;

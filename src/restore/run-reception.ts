@@ -5,20 +5,20 @@ import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
-import { incomingHold, takenAtAnnotation } from '../api/instance/incoming.ts';
-import { classifyProgress, evaluateChange } from '../api/instance/instance-progress.ts';
+import { incomingRsyncHold, takenAtAnnotation } from '../api/instance/incoming.ts';
+import { classifyProgress, evaluateChangeProgress } from '../api/instance/instance-progress.ts';
 import { shouldRun } from '../api/instance/should-run.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { referToTarget } from '../api/operation.ts';
+import { buildTargetReference } from '../api/operation.ts';
 import type { Resource } from '../api/resource.ts';
 import { nameSnapshotOf, shortNameOf } from '../api/storage/snapshot-names.ts';
 import { describeError } from '../base/describe-error.ts';
 import { restoreSnapshot, takeSnapshot } from './apply/overwrite-disks.ts';
-import { poll, read, tryCreate, waitFor, waitUntil, type Client } from './client.ts';
+import { poll, read, dryRunCreate, waitFor, waitUntil, type Client } from './client.ts';
 import {
-  createMarked,
+  createWithRestoreMarker,
   ignoreCancellation,
-  listTouched,
+  listCreatedOrClaimedObjects,
   remove,
   startJob,
   update,
@@ -43,20 +43,20 @@ export interface Sender<S extends IncomingSnapshot> {
 const settleMs = 2 * 60_000;
 
 /** Has the API check the new instance in a dry run, or checks that the existing one can be refreshed. */
-export async function checkReception(client: Client, draft: Instance, existing?: Instance): Promise<void> {
-  if (existing === undefined) await tryCreate(client, instances, withHold(draft));
+export async function checkIncomingInstance(client: Client, draft: Instance, existing?: Instance): Promise<void> {
+  if (existing === undefined) await dryRunCreate(client, instances, withHold(draft));
   else requireIdle(existing);
 }
 
 /** Deletes the new instance after a failure, without using the trash. */
-export async function receiveNew<S extends IncomingSnapshot>(
+export async function receiveNewInstance<S extends IncomingSnapshot>(
   client: Client,
   draft: Instance,
   sender: Sender<S>,
   prepare: (created: Instance) => Promise<void>,
 ): Promise<void> {
   const job = startJob({ ...client, purges: true }, 'copy');
-  const created = await createMarked(job, instances, withHold(draft));
+  const created = await createWithRestoreMarker(job, instances, withHold(draft));
   try {
     await prepare(created);
     await fill(job, created, sender, new Map(sender.snapshots.map((one) => [one, one.name])));
@@ -75,7 +75,7 @@ export async function receiveNew<S extends IncomingSnapshot>(
  * Makes the disk match the sender's, and replaces those of the `present` snapshots that the sender lacks. Nothing is deleted
  * before everything has arrived: until then a snapshot keeps the former disk, and a replacement has a temporary name.
  */
-export async function receiveAgain<S extends IncomingSnapshot>(
+export async function refreshExistingInstance<S extends IncomingSnapshot>(
   client: Client,
   existing: Instance,
   sender: Sender<S>,
@@ -83,7 +83,7 @@ export async function receiveAgain<S extends IncomingSnapshot>(
 ): Promise<void> {
   const job = startJob(client, 'refresh');
   const tag = randomBytes(3).toString('hex');
-  const of = referToTarget(existing);
+  const of = buildTargetReference(existing);
   const lasting = ignoreCancellation(job);
   const isSame = (own: Snapshot, { name, takenAt }: S): boolean =>
     shortNameOf(own) === name && own.status?.takenAt === takenAt;
@@ -98,7 +98,7 @@ export async function receiveAgain<S extends IncomingSnapshot>(
   const held = await update(
     job.user,
     existing,
-    (seen) => (requireIdle(seen), { spec: { hold: incomingHold } }),
+    (seen) => (requireIdle(seen), { spec: { hold: incomingRsyncHold } }),
   );
   let former: Snapshot | undefined;
   try {
@@ -128,7 +128,7 @@ export async function receiveAgain<S extends IncomingSnapshot>(
 }
 
 function withHold(draft: Instance): Instance {
-  return { ...draft, spec: { ...draft.spec, hold: incomingHold } };
+  return { ...draft, spec: { ...draft.spec, hold: incomingRsyncHold } };
 }
 
 function requireIdle(instance: Instance): void {
@@ -146,7 +146,7 @@ async function fill<S extends IncomingSnapshot>(
   sender: Sender<S>,
   names: ReadonlyMap<S, string>,
 ): Promise<void> {
-  const of = referToTarget(instance);
+  const of = buildTargetReference(instance);
   await waitUntil(job.user, instances, instance, (seen) => classifyProgress(seen).kind === 'done');
   sender.begin([...names.keys()]);
   for (const [snapshot, name] of names) {
@@ -168,7 +168,7 @@ async function release({ user }: Job, held: Instance): Promise<Instance> {
     user,
     instances,
     held,
-    (seen) => seen.spec.hold === undefined && evaluateChange(seen).kind === 'done',
+    (seen) => seen.spec.hold === undefined && evaluateChangeProgress(seen).kind === 'done',
     settleMs,
   );
 }
@@ -176,7 +176,7 @@ async function release({ user }: Job, held: Instance): Promise<Instance> {
 async function revert(job: Job, held: Instance, former: Snapshot | undefined): Promise<void> {
   const released = await release(job, held);
   if (former !== undefined) await restoreSnapshot(job, job.user, released, former.metadata.name);
-  await removeAll(job, snapshots, await listTouched(job, snapshots));
+  await removeAll(job, snapshots, await listCreatedOrClaimedObjects(job, snapshots));
 }
 
 /** Deletes the objects, and returns when their names are free again. */

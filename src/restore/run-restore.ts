@@ -14,27 +14,27 @@ import {
   trashItems,
 } from '../api/generated/resources.ts';
 import type { SnapshotOf } from '../api/generated/snapshot.ts';
-import { referToTarget } from '../api/operation.ts';
+import { buildTargetReference } from '../api/operation.ts';
 import { readDiskID } from '../api/storage/disk-requests.ts';
 import type { StorageQuota } from '../api/storage/trash-drops.ts';
-import type { PlaceDeps } from '../backup/open-place.ts';
+import type { DestinationDeps } from '../backup/open-backup-destination.ts';
 import { describeError } from '../base/describe-error.ts';
-import { applyPlan, tryPlan } from './apply/apply-plan.ts';
-import { claimInstance, isClaimedBy, longestRunMs } from './apply/claim-instances.ts';
-import { refillDisks } from './apply/refill-disks.ts';
+import { applyPlan, dryRunPlan } from './apply/apply-plan.ts';
+import { claimInstance, isClaimedBy, maxRestoreDurationMs } from './apply/claim-instances.ts';
+import { restoreIntoExistingObjects } from './apply/restore-into-existing-objects.ts';
 import { planSnapshotRestore, restoreWithVolumes } from './apply/restore-with-volumes.ts';
 import { listAll, poll } from './client.ts';
 import { restoredKinds } from './kinds.ts';
 import { checkSpace } from './plan/check-space.ts';
-import { listAffected } from './plan/list-affected.ts';
+import { listInstancesToStop } from './plan/list-instances-to-stop.ts';
 import { findConflicts, planRefill } from './plan/plan-refill.ts';
-import { isOnline, type ClusterFacts, type RestorePlan, type Subject } from './plan/restore-plan.ts';
-import { listPresent, patchIfUnchanged, type Job } from './restore-job.ts';
+import { isOnline, type ClusterFacts, type RestorePlan, type InstanceOrVolume } from './plan/restore-plan.ts';
+import { listExistingObjects, patchIfUnchanged, type Job } from './restore-job.ts';
 import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
 import type { PlanningSource } from './sources/source.ts';
 import { openTrashSource } from './sources/trash-source.ts';
 
-export interface RunDeps extends PlaceDeps {
+export interface RunDeps extends DestinationDeps {
   /** The free space in the data directory of a member, where it stages content. */
   readonly readStagingBytes: (member: string, signal: AbortSignal) => Promise<number>;
 }
@@ -59,7 +59,7 @@ export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
       checkDiskID(job, whole.instance);
       await checkRivals(
         job,
-        whole.parts.map(({ subject }) => referToTarget(subject)),
+        whole.parts.map(({ subject }) => buildTargetReference(subject)),
       );
       reason = 'ItemsFailed';
       return { phase: 'Succeeded', reason: 'Succeeded', message: await restoreWithVolumes(job, whole) };
@@ -69,7 +69,7 @@ export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
     const plan = of && source && (await planWithClaims(deps, job, of, source));
     if (plan === undefined) await prepareRefill(job);
     reason = 'ItemsFailed';
-    const message = await (source && plan ? applyPlan(job, source, plan) : refillDisks(job));
+    const message = await (source && plan ? applyPlan(job, source, plan) : restoreIntoExistingObjects(job));
     return { phase: 'Succeeded', reason: 'Succeeded', message };
   } catch (error) {
     // If the API was unavailable, a refill (a restore of existing objects' disks) continues in its next attempt.
@@ -94,12 +94,12 @@ async function planWithClaims(
     const facts = await readFacts(job, of);
     const plan = await withSpace(deps, job, facts, await source.plan(facts));
     checkDiskID(job, (of.kind === 'Instance' ? plan.instances : plan.volumes)[0]?.existing);
-    await tryPlan(job, plan);
+    await dryRunPlan(job, plan);
     await checkRivals(
       job,
-      [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object)),
+      [...plan.volumes, ...plan.instances].map(({ object }) => buildTargetReference(object)),
     );
-    const affected = hasFeature(facts, 'claims') ? listAffected(facts.present, plan) : [];
+    const affected = hasFeature(facts, 'claims') ? listInstancesToStop(facts.present, plan) : [];
     const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     if (unclaimed.length === 0) return plan;
     if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');
@@ -127,7 +127,7 @@ async function withSpace(
 /** Accepts a refill. That cancels any older refill of the same objects, and this function waits for it to end. */
 async function prepareRefill({ own, restore, report }: Job): Promise<void> {
   if (restore.status?.phase === 'Running') return;
-  await poll(own, longestRunMs, async () => {
+  await poll(own, maxRestoreDurationMs, async () => {
     const restores = await listAll(own, backupRestores);
     const disks = [...(await listAll(own, instances)), ...(await listAll(own, storageVolumes))];
     const facts = { members: await listAll(own, members), pools: await listAll(own, storagePools) };
@@ -156,7 +156,7 @@ async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
   return {
     request: { ...spec, of },
     namespace: job.own.namespace,
-    present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),
+    present: (await Promise.all(restoredKinds.map((resource) => listExistingObjects(job, resource)))).flat(),
     instances: await listAll(job.own, instances),
     members: withoutWitnesses(await listAll(job.own, members)),
     pools: await listAll(job.own, storagePools),
@@ -176,7 +176,7 @@ async function readStaging(
   return new Map(await Promise.all(online.map(read)));
 }
 
-function checkDiskID({ restore }: Job, existing: Subject | undefined): void {
+function checkDiskID({ restore }: Job, existing: InstanceOrVolume | undefined): void {
   // The disk ID is compared only in the first attempt, because the undo of an earlier attempt replaces the disk itself.
   const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
   if (existing !== undefined && readDiskID(existing) !== diskID)

@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../api/api-error.ts';
 import { namespaces } from '../api/builtin.ts';
-import { isItemFinished } from '../api/cluster/backup.ts';
+import { isRestoreItemFinished } from '../api/cluster/backup.ts';
 import type {
   BackupRestoreStatusItem,
   BackupRestoreStatusRestored,
@@ -11,11 +11,11 @@ import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { isClaimedBy, listClaimed, releaseClaims } from './apply/claim-instances.ts';
 import { revertDisk } from './apply/overwrite-disks.ts';
-import { describeItems, finishItem, removeUpload } from './apply/refill-disks.ts';
+import { describeItems, finishItem, removeUpload } from './apply/restore-into-existing-objects.ts';
 import { poll, read } from './client.ts';
 import { findResource, restoredKinds } from './kinds.ts';
-import type { Subject } from './plan/restore-plan.ts';
-import { isCreatedBy, listTouched, patch, remove, update, type Job } from './restore-job.ts';
+import type { InstanceOrVolume } from './plan/restore-plan.ts';
+import { isCreatedBy, listCreatedOrClaimedObjects, patch, remove, update, type Job } from './restore-job.ts';
 
 const deletionMs = 60_000;
 
@@ -57,7 +57,7 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
 
 /** Whether the namespace has no instances or volumes. A user may have begun to work in a namespace that the restore created. */
 async function isUnused(job: Job): Promise<boolean> {
-  return [...(await listTouched(job, instances)), ...(await listTouched(job, storageVolumes))].length === 0;
+  return [...(await listCreatedOrClaimedObjects(job, instances)), ...(await listCreatedOrClaimedObjects(job, storageVolumes))].length === 0;
 }
 
 /** Deletes the objects that the restore created and waits until they are gone, because the next attempt needs their names. */
@@ -72,7 +72,7 @@ async function listMarked<T extends KubernetesObject>(
   job: Job,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
-  return (await listTouched(job, resource)).filter((one) => isCreatedBy(job, one));
+  return (await listCreatedOrClaimedObjects(job, resource)).filter((one) => isCreatedBy(job, one));
 }
 
 /**
@@ -85,14 +85,14 @@ export async function undoRefill(
   message: string,
 ): Promise<void> {
   const entries = before.map((entry) =>
-    isItemFinished(entry) ? entry : finishItem(entry, 'Failed', message),
+    isRestoreItemFinished(entry) ? entry : finishItem(entry, 'Failed', message),
   );
   await job.report(`undoing its changes: ${message}`, describeItems(job, entries));
   for (const [index, item] of (job.restore.spec.items ?? []).entries()) {
     if (entries[index]?.state !== 'Failed') continue;
     await removeUpload(job, index);
     const own = { ...job.own, namespace: item.namespace };
-    const disk = await read(own, findResource<Subject>(item), item.name);
+    const disk = await read(own, findResource<InstanceOrVolume>(item), item.name);
     // An Image has no `status.recovery`.
     if (disk !== undefined)
       await update(own, disk, ({ status }) =>

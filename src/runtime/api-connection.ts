@@ -165,7 +165,7 @@ export function chooseAgent(endpoint: ApiEndpoint, maxSockets = maxConnections):
     // With `isServer` the CA is irrelevant, so the chain is neither checked nor sent.
     ...(isServer === undefined ? {} : { ca: [], rejectUnauthorized: false }),
   };
-  return isServer === undefined ? new PromptAgent(options) : new PinningAgent(options, isServer);
+  return isServer === undefined ? new LowLatencyHttpsAgent(options) : new PinningAgent(options, isServer);
 }
 
 const doNothing = (): void => undefined;
@@ -189,7 +189,7 @@ class InnerAgent extends PlainAgent {
  * Node's default agent parses the keys again for each connection, and leaves Nagle's algorithm on, so the end of a body would
  * wait until its beginning is acknowledged. This agent avoids both.
  */
-export class PromptAgent extends Agent {
+export class LowLatencyHttpsAgent extends Agent {
   #context: SecureContext | undefined;
 
   override createConnection(options: RequestOptions): Duplex {

@@ -88,11 +88,11 @@ function isSameList(before: unknown, after: unknown): boolean {
  * Whether two versions of an object have the same desired state. The resourceVersion cannot show that, because the cluster
  * itself writes status and finalizers between a read and a write.
  */
-export function isSameRequest(before: KubernetesObject, after: KubernetesObject): boolean {
-  return isDeepStrictEqual(requestOf(before), requestOf(after));
+export function hasSameDesiredState(before: KubernetesObject, after: KubernetesObject): boolean {
+  return isDeepStrictEqual(desiredStateOf(before), desiredStateOf(after));
 }
 
-export function requestOf(object: KubernetesObject): object {
+export function desiredStateOf(object: KubernetesObject): object {
   const { metadata, ...rest } = object;
   const { name, namespace, labels, annotations, ownerReferences } = metadata;
   return { ...rest, status: undefined, metadata: { name, namespace, labels, annotations, ownerReferences } };

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyOf, type Resource } from '../api/resource.ts';
-import { withoutOwners } from '../api/without-owners.ts';
+import { withoutManagedFields } from '../api/without-managed-fields.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
@@ -164,7 +164,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
   }
 
   #put(received: T): void {
-    const after = withoutOwners(received);
+    const after = withoutManagedFields(received);
     const key = keyOf(after);
     const before = this.#objects.get(key);
     if (before !== undefined && isSame(before, after)) return;

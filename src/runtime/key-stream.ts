@@ -16,7 +16,7 @@ import { keyOf } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import { repeat } from '../base/repeat.ts';
-import type { ChangeSource } from './follow-changes.ts';
+import type { ChangeSource } from './create-change-waiter.ts';
 import type { Informer, InformerChange } from './informer.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -87,7 +87,7 @@ export function relatedKeys<T extends KubernetesObject>(
 }
 
 /** Calls `toKeys` once at the end of each burst of changes. For changes that may concern any of thousands of objects. */
-export function burstKeys<T extends KubernetesObject>(
+export function debouncedKeys<T extends KubernetesObject>(
   informer: Informer<T>,
   matters: (change: InformerChange<T>) => boolean,
   toKeys: () => Iterable<string>,

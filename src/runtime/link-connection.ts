@@ -17,7 +17,7 @@ export function linkEndpoint(own: ApiEndpoint, linkName: string): ApiEndpoint {
 }
 
 /** Sends one GET to the other cluster, with a short deadline and a small size limit. */
-export async function askLinked(
+export async function getFromLinkedCluster(
   own: ApiEndpoint,
   link: string,
   path: string,

@@ -5,7 +5,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
-import { Counts } from '../base/counts.ts';
+import { KeyedCounters } from '../base/counts.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
@@ -54,7 +54,7 @@ interface Pending {
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   const { clusterApi, clock, delayMs, logger, random } = options;
   const pending = new Map<string, Pending>();
-  const shares = new Counts();
+  const shares = new KeyedCounters();
   const allow = createEventLimit(clock);
 
   function keep(key: string, entry: Pending): void {

@@ -4,7 +4,7 @@ import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from './api-connection.ts';
-import { refusalFrom, unreachable } from './to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from './to-api-error.ts';
 
 /** Parameters that are undefined are left out. */
 export type Query = Readonly<Record<string, string | undefined>>;
@@ -43,9 +43,9 @@ export function createRequester(options: RequesterOptions): Requester {
     const answer = await exchange(options, apiRequest, deadline.signal).catch((error: unknown) => {
       signal.throwIfAborted();
       if (deadline.signal.aborted) throw apiError('Timeout', `${doing}: no response in ${deadlineMs} ms`);
-      throw unreachable(doing, error);
+      throw unreachableError(doing, error);
     });
-    if (answer.code >= 300) throw refusalFrom(answer.code, answer.body, doing);
+    if (answer.code >= 300) throw apiErrorFromResponse(answer.code, answer.body, doing);
     return JSON.parse(answer.body) as never; // the server validates what it stores, so the type is the caller's
   };
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, pause, type Random } from './backoff.ts';
-import { stopInTime } from './stop-in-time.ts';
+import { awaitWithAbortGracePeriod } from './await-with-abort-grace-period.ts';
 
 const backoff = { initialMs: 500, maxMs: 30_000 };
 // A failure after a run of this length resets the backoff.
@@ -19,7 +19,7 @@ export async function restartOnExit(
     const startedMs = clock.monotonicMs();
     try {
       // A component that hangs must not keep the member from handing over its leadership.
-      await stopInTime(run(signal), { part, clock, logger }, signal);
+      await awaitWithAbortGracePeriod(run(signal), { part, clock, logger }, signal);
     } catch (error) {
       if (isAborted(signal)) return;
       logger.error({ part, err: error, reason: describeError(error) }, 'a component of the member failed');

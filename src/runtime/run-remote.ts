@@ -2,12 +2,12 @@ import type { Agent, IncomingMessage } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
-import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
+import { isStatus, apiErrorFromResponse, unreachableError } from './to-api-error.ts';
 import { ApiError } from '../api/api-error.ts';
 import { channelProtocols, channels, readExit } from '../api/formats/channels.ts';
 import { systemClock } from '../base/clock.ts';
 import { chooseAgent, requestHeaders, withCurrentCredentials, type ApiEndpoint } from './api-connection.ts';
-import { noticeSilence } from './notice-silence.ts';
+import { detectHungConnection } from './detect-hung-connection.ts';
 
 /** A program that runs behind the API, connected to our streams. */
 export interface RemoteProgram {
@@ -48,14 +48,14 @@ export async function runRemote(
   await new Promise<void>((resolve, reject) => {
     // Avoids ws's handshakeTimeout, which on a reused connection fires after that connection's idle timeout of a few seconds.
     const cancel = systemClock.after(handshakeMs, () => {
-      reject(unreachable(doing, new Error(`no answer within ${handshakeMs / 1_000} s`)));
+      reject(unreachableError(doing, new Error(`no answer within ${handshakeMs / 1_000} s`)));
       socket.terminate();
     });
     for (const event of ['open', 'error', 'unexpected-response']) socket.once(event, cancel);
-    socket.once('open', resolve).once('error', (error) => reject(unreachable(doing, error)));
+    socket.once('open', resolve).once('error', (error) => reject(unreachableError(doing, error)));
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
       if (response.statusCode === 401) endpoint.credentialSource?.discard?.(current);
-      text(response).then((body) => reject(refusalFrom(response.statusCode ?? 0, body, doing)), reject);
+      text(response).then((body) => reject(apiErrorFromResponse(response.statusCode ?? 0, body, doing)), reject);
     });
   });
   if (streams.stdin !== undefined) feed(socket, streams.stdin);
@@ -89,8 +89,8 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
   });
   return new Promise((resolve, reject) => {
     socket.once('open', () => {
-      noticeSilence(socket, systemClock, (why) => {
-        outcome.error ??= unreachable(
+      detectHungConnection(socket, systemClock, (why) => {
+        outcome.error ??= unreachableError(
           `${doing}: the member is hung or unreachable, and the program may still be running`,
           why,
         );
@@ -103,7 +103,7 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
       else if (outcome.error instanceof ApiError) reject(outcome.error);
       else
         reject(
-          unreachable(
+          unreachableError(
             `${doing}: the connection was lost; the member will kill the program when it notices`,
             outcome.error,
           ),

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
-import { refusalFrom, unreachable } from './to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from './to-api-error.ts';
 
 export interface ContentExchange {
   readonly method: 'DELETE' | 'GET' | 'PUT';
@@ -39,10 +39,10 @@ export async function sendContent(
     asked.on('error', () => undefined); // the response's reader gets the error
     response.once('close', () => connection.close());
     if (response.statusCode === 200) return response;
-    throw refusalFrom(response.statusCode ?? 0, await text(response), doing);
+    throw apiErrorFromResponse(response.statusCode ?? 0, await text(response), doing);
   } catch (error) {
     connection.close();
     if (body?.errored) throw body.errored;
-    throw error instanceof Error && error.name === 'ApiError' ? error : unreachable(doing, error);
+    throw error instanceof Error && error.name === 'ApiError' ? error : unreachableError(doing, error);
   }
 }

@@ -2,7 +2,7 @@ import { ApiError, apiError, reasonsByCode, type Status } from '../api/api-error
 import { parseJson } from '../base/json-object.ts';
 
 /** Converts the response to a refused request into an `ApiError`. */
-export function refusalFrom(code: number, body: string, doing: string): ApiError {
+export function apiErrorFromResponse(code: number, body: string, doing: string): ApiError {
   // Any other body comes from a proxy or another server, and is of no use to users.
   const status = parseJson(body);
   if (isStatus(status)) return new ApiError(status);
@@ -11,7 +11,7 @@ export function refusalFrom(code: number, body: string, doing: string): ApiError
 }
 
 /** Returns the error for a request that got no response. Whether it reached the server is unknown. */
-export function unreachable(doing: string, cause: unknown): ApiError {
+export function unreachableError(doing: string, cause: unknown): ApiError {
   return new ApiError(apiError('ServiceUnavailable', doing).status, { cause });
 }
 

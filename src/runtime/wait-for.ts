@@ -1,4 +1,4 @@
-import { findCondition, type Conditioned } from '../api/conditions.ts';
+import { findCondition, type ObjectWithConditions } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { systemClock } from '../base/clock.ts';
@@ -47,7 +47,7 @@ export async function waitUntil<T extends KubernetesObject>(
 }
 
 /** Like `waitUntil`, but `judge` sees only the condition of this type, once that describes the current spec. */
-export function waitForVerdict<T extends Conditioned>(
+export function waitForCondition<T extends ObjectWithConditions>(
   waiter: Waiter,
   resource: Resource<T>,
   given: T,

@@ -9,7 +9,7 @@ import { repeat } from '../base/repeat.ts';
 import type { ApiConnection } from './api-connection.ts';
 import type { WatchEvent } from './cluster-api.ts';
 import { withQuery, type Query } from './request.ts';
-import { isStatus, refusalFrom, unreachable } from './to-api-error.ts';
+import { isStatus, apiErrorFromResponse, unreachableError } from './to-api-error.ts';
 
 export interface WatchRequest {
   readonly connection: ApiConnection;
@@ -45,7 +45,7 @@ export async function* watchResource<T extends KubernetesObject>(
     }
   } catch (error) {
     if (signal.aborted) return;
-    throw error instanceof ApiError ? error : unreachable(doing, error);
+    throw error instanceof ApiError ? error : unreachableError(doing, error);
   }
 }
 
@@ -58,7 +58,7 @@ async function open(
   const headers = { accept: 'application/json' };
   const response = await connection.send({ method: 'GET', path: target, headers }, signal);
   if (response.statusCode === 200) return response;
-  throw refusalFrom(response.statusCode ?? 0, await text(response), doing);
+  throw apiErrorFromResponse(response.statusCode ?? 0, await text(response), doing);
 }
 
 interface Progress {

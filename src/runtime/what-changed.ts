@@ -3,7 +3,7 @@ import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { InformerChange } from './informer.ts';
 
 /** Whether the object was created, deleted or replaced, or its spec changed. Status changes do not count. */
-export function isOtherSpec({ before, after }: InformerChange<KubernetesObject>): boolean {
+export function hasSpecChanged({ before, after }: InformerChange<KubernetesObject>): boolean {
   if (before === undefined || after === undefined) return true;
   return (
     before.metadata.uid !== after.metadata.uid || before.metadata.generation !== after.metadata.generation
@@ -15,7 +15,7 @@ export function isOtherSpec({ before, after }: InformerChange<KubernetesObject>)
  * user would requeue all the others.
  */
 export function affectsDependents(change: InformerChange<Reported>): boolean {
-  return isOtherSpec(change) || !isDeepStrictEqual(reportOf(change.before), reportOf(change.after));
+  return hasSpecChanged(change) || !isDeepStrictEqual(reportOf(change.before), reportOf(change.after));
 }
 
 interface Reported extends KubernetesObject {
@@ -28,11 +28,11 @@ function reportOf({ status }: Partial<Reported> = {}): object {
 }
 
 /** Returns a test for whether a change affects this view of the object. Creation and deletion count. */
-export function differsIn<T>(view: (object: T) => unknown): (change: InformerChange<T>) => boolean {
+export function createChangePredicate<T>(view: (object: T) => unknown): (change: InformerChange<T>) => boolean {
   return ({ before, after }) => !isDeepStrictEqual(before && view(before), after && view(after));
 }
 
 /** The object before and after the change, where it exists. */
-export function bothSides<T>({ before, after }: InformerChange<T>): readonly T[] {
+export function oldAndNewObjects<T>({ before, after }: InformerChange<T>): readonly T[] {
   return [before, after].filter((one) => one !== undefined);
 }

@@ -2,7 +2,7 @@ import { isApiError } from '../api/api-error.ts';
 import { parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { FairQueue, type FairLimits, type WhileIdle, type Worker } from '../base/fair-queue.ts';
+import { FairQueue, type FairLimits, type ReleaseWorkerWhile, type Worker } from '../base/fair-queue.ts';
 import { alignLongTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, type BackoffRange, type Random } from './backoff.ts';
@@ -46,7 +46,7 @@ export interface WorkQueueOptions extends FairLimits {
   readonly handle: (
     key: string,
     signal: AbortSignal,
-    whileIdle: WhileIdle,
+    whileIdle: ReleaseWorkerWhile,
   ) => Promise<WorkResult | undefined>;
   /** The longest that one call of `handle` may take before its signal aborts. */
   readonly deadlineMs: number;

@@ -6,7 +6,7 @@ import type { ServingDeps } from './forward-request.ts';
 const deadlineMs = 5_000;
 
 /** Sends a request to another member with the cluster's identity. The caller must already have authorized the user. */
-export function createAskMember({ clock, find }: Omit<ServingDeps, 'memberName'>): OtherMembers['ask'] {
+export function createMemberRequester({ clock, find }: Omit<ServingDeps, 'memberName'>): OtherMembers['ask'] {
   return async (member, path, signal) => {
     const found = find();
     const address = found?.peers.findByName(member)?.address;

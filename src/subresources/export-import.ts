@@ -11,7 +11,7 @@ import type {
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
-import { createDeadline, type Deadline, renewWithEach } from '../base/deadline.ts';
+import { createDeadline, type Deadline, renewDeadlinePerChunk } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Client } from '../restore/client.ts';
@@ -103,7 +103,7 @@ const serveExport: Serve = async ({ clock, logger, spoolDirectory }, of, { query
 /** The deadline runs only while the reader has a chunk to take. */
 async function* limitReader(deadline: Deadline, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   deadline.lift();
-  for await (const chunk of renewWithEach(deadline, chunks)) {
+  for await (const chunk of renewDeadlinePerChunk(deadline, chunks)) {
     yield chunk;
     deadline.lift();
   }

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import type { DeviceSpec } from '../hostagent/device/driver.ts';
-import type { FileWork } from '../hostagent/instance/driver.ts';
+import type { FileOperation } from '../hostagent/instance/driver.ts';
 
 /** A stopped container has only its root disk mounted. Returns the path of the first absent mount that the work would touch. */
-export function findAbsentMount(devices: readonly DeviceSpec[], work: FileWork): string | undefined {
+export function findAbsentMount(devices: readonly DeviceSpec[], work: FileOperation): string | undefined {
   // Reading a tree that contains a mount is allowed, so that files can be rescued from an instance that cannot start.
   const changesTree = work.action === 'delete' ? work.isRecursive : work.action === 'unpack';
   return devices

@@ -4,14 +4,14 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../api/api-error.ts';
 import type { User } from '../apiserver/authn/user.ts';
-import { joinConnections } from '../base/net/join-connections.ts';
+import { proxyUpgradedConnection } from '../base/net/proxy-upgraded-connection.ts';
 import { asUpgrade } from '../apiserver/http/upgrade.ts';
 import { sessionHeader, type SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { repeat } from '../base/repeat.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';
-import { unreachable } from '../runtime/to-api-error.ts';
+import { unreachableError } from '../runtime/to-api-error.ts';
 import type { MemberConnections } from './member-connections.ts';
 
 export interface ForwardingContext {
@@ -100,7 +100,7 @@ export async function forwardRequest(
       once(outgoing, 'upgrade') as Promise<[IncomingMessage, Socket, Buffer]>,
     ]).catch((error: unknown) => {
       signal.throwIfAborted();
-      throw unreachable(
+      throw unreachableError(
         `member ${member}, which has the ${what}, ${isOffline(member) ? 'is offline' : 'does not answer'}`,
         deadline.signal.aborted ? deadline.signal.reason : error,
       );
@@ -125,7 +125,7 @@ export async function forwardRequest(
     if (socket !== undefined && upgrade !== undefined) {
       // Close on abort, because the other member cannot see the user's sign-out. `destroySoon` flushes pending bytes first.
       signal.addEventListener('abort', () => socket.destroySoon(), { once: true });
-      await joinConnections(upgrade, { answer, socket, head });
+      await proxyUpgradedConnection(upgrade, { answer, socket, head });
     } else await passAnswer(answer, asked);
   } finally {
     stopLooking();

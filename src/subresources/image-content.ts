@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images } from '../api/generated/resources.ts';
-import { importerOf, holdersOf } from '../api/image/image-source.ts';
+import { importingMemberOf, membersWithImage } from '../api/image/image-source.ts';
 import { musterGroup } from '../api/meta.ts';
 import { keyOf } from '../api/resource.ts';
 import type {
@@ -50,7 +50,7 @@ async function send(
   const content = digest === undefined ? undefined : await imageStore.open(digest, fromBytes);
   if (content === undefined) {
     const surroundings = query.has('anyMember') ? find() : undefined;
-    const holder = holdersOf(image).find(
+    const holder = membersWithImage(image).find(
       (name) => name !== memberName && surroundings?.isOffline(name) === false,
     );
     if (surroundings !== undefined && holder !== undefined)
@@ -74,7 +74,7 @@ function readRangeStart({ range = '', 'if-range': mark }: IncomingHttpHeaders, s
 async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceRequest): Promise<void> {
   const { memberName, uploads } = deps;
   const { name } = image.metadata;
-  const member = importerOf(image);
+  const member = importingMemberOf(image);
   if (image.spec.source.file === undefined)
     throw apiError('Conflict', `image ${name} does not come from a file`);
   if (member === undefined) throw apiError('Conflict', `no member has been chosen for image ${name} yet`);

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError } from '../api/api-error.ts';
-import { describeWipe } from '../api/cluster/host-resources.ts';
+import { buildDiskWipeQuery } from '../api/cluster/host-resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members } from '../api/generated/resources.ts';
 import { musterGroup } from '../api/meta.ts';
@@ -62,8 +62,8 @@ async function wipe(
   // Another member may be running this OSD, over a SAN.
   if (disk.osd !== undefined && (await isCephDisk(disk.osd, signal)))
     throw apiError('Conflict', `${path} was not wiped: it contains the OSD of a CephDisk`);
-  if (!isDeepStrictEqual(Object.fromEntries(query), describeWipe(disk))) {
-    const now = new URLSearchParams(describeWipe(disk)).toString();
+  if (!isDeepStrictEqual(Object.fromEntries(query), buildDiskWipeQuery(disk))) {
+    const now = new URLSearchParams(buildDiskWipeQuery(disk)).toString();
     throw apiError(
       'Conflict',
       `${path} was not wiped: the query must match its current state, which is ${now}`,

@@ -1,6 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { findOverwrite } from '../api/instance/claim.ts';
+import { findBackupRestoreClaim } from '../api/instance/claim.ts';
 import { isHeldForHandover } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
@@ -19,7 +19,7 @@ export async function openInstance<T>(
   // Writes to the disk would now be lost, because it is being moved or renamed.
   if (isHeldForHandover({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
-  const claim = findOverwrite({ status });
+  const claim = findBackupRestoreClaim({ status });
   if (claim?.keepsStopped === true && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is claimed by ${claim.holder}; try again when that is done`);
   const observed = await driver.observe(hostName, new AbortController().signal);

@@ -3,7 +3,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { members } from '../api/generated/resources.ts';
 import type { MemberSamples, UsageSample } from '../api/cluster/usage-sample.ts';
 import type { ReadSamples } from '../apiserver/queries/usages.ts';
-import type { ReadUsage, Usage } from '../apiserver/verbs/read/measure-objects.ts';
+import type { ReadUsage, Usage } from '../apiserver/verbs/read/serve-resource-metrics.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -16,7 +16,7 @@ import { sampleEveryMs, UsageHistory } from '../hostagent/instance/usage/usage-h
 import { type HostUsage, UsageMeter } from '../hostagent/instance/usage/usage-meter.ts';
 import { createSpaceReader } from '../hostagent/storage/space-reader.ts';
 import { pause } from '../runtime/backoff.ts';
-import { createAskMember } from './ask-member.ts';
+import { createMemberRequester } from './ask-member.ts';
 import type { ServingDeps } from './forward-request.ts';
 
 type UsageDeps = ServingDeps<{ readonly driver: InstanceDriver; readonly commands: CommandRunner }>;
@@ -41,7 +41,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
       held.meter ??= new UsageMeter(clock, host.driver, createSpaceReader(host.commands, clock));
     return held.meter?.read();
   };
-  const askMember = createAskMember({ clock, find });
+  const askMember = createMemberRequester({ clock, find });
   const stateOf = (member: string): string => `/apis/${members.apiVersion}/${members.plural}/${member}/state`;
   const ask = async (member: string, signal: AbortSignal): Promise<HostUsage | undefined> => {
     if (member === memberName) return readOwn();

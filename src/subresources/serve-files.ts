@@ -7,22 +7,22 @@ import { StringDecoder } from 'node:string_decoder';
 import { getSystemErrorMap } from 'node:util';
 import { apiError, type StatusReason } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { findUnresolved } from '../api/instance/instance-progress.ts';
+import { findSpecRejection } from '../api/instance/instance-progress.ts';
 import { isHeldForHandover } from '../api/placement/move.ts';
-import { breakOff } from '../apiserver/http/exchange.ts';
+import { abortResponse } from '../apiserver/http/exchange.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import { parseFileEntry, type FileEntry } from '../hostagent/instance/backend/file-work.ts';
 import type {
   FileOwner,
-  FileWork,
+  FileOperation,
   InstanceDriver,
   InstanceObservation,
 } from '../hostagent/instance/driver.ts';
 import { findAbsentMount } from './find-absent-mount.ts';
 import { openInstance } from './open-instance.ts';
-import { readId } from './read-id.ts';
+import { readUidOrGid } from './read-uid-or-gid.ts';
 
 const maxEntriesBytes = 16 * 1024 * 1024;
 const maxLineBytes = 8_192;
@@ -55,12 +55,12 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
   }
 }
 
-function requireMounts(instance: Instance, { state, spec }: InstanceObservation, work: FileWork): void {
+function requireMounts(instance: Instance, { state, spec }: InstanceObservation, work: FileOperation): void {
   if (state !== 'Stopped') return;
   const { name } = instance.metadata;
   const unresolved = ['delete', 'get', 'look', 'pack'].includes(work.action)
     ? undefined
-    : findUnresolved(instance);
+    : findSpecRejection(instance);
   if (unresolved !== undefined) {
     const message = `instance ${name} is stopped, and the mounts over ${work.path} are unknown: ${unresolved}`;
     throw apiError('Conflict', message);
@@ -71,12 +71,12 @@ function requireMounts(instance: Instance, { state, spec }: InstanceObservation,
   throw apiError('Conflict', message);
 }
 
-function readWork({ verb, query }: SubresourceRequest): FileWork {
+function readWork({ verb, query }: SubresourceRequest): FileOperation {
   if (query.has('action')) return readAction(verb, query);
   const path = readPath(query, 'path');
   const isArchive = isTrue(query.get('archive'));
-  const user = readId(query, 'user');
-  const group = readId(query, 'group');
+  const user = readUidOrGid(query, 'user');
+  const group = readUidOrGid(query, 'group');
   switch (verb) {
     case 'get':
       return { action: isArchive ? 'pack' : 'get', path };
@@ -98,7 +98,7 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
  * Parses a request with `action`. Its path is in `at` instead of `path`, so that an older member, which ignores `action`,
  * rejects the request instead of overwriting the file.
  */
-function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
+function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileOperation {
   const action = query.get('action');
   const path = readPath(query, 'at');
   const target = query.get('target') ?? '';
@@ -111,7 +111,7 @@ function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): F
   if (verb !== 'update' || (action !== 'update' && action !== 'mkdir'))
     throw apiError('BadRequest', 'action must be look for GET, or update, append, mkdir or symlink for PUT');
   const mode = readMode(query.get('mode') ?? (action === 'mkdir' ? '755' : '644'));
-  const owner = { mode, user: readId(query, 'user'), group: readId(query, 'group') };
+  const owner = { mode, user: readUidOrGid(query, 'user'), group: readUidOrGid(query, 'group') };
   return { action, path, owner, required: ['user', 'group'], makesParents: false };
 }
 
@@ -125,8 +125,8 @@ function readPath(query: URLSearchParams, name: string): string {
 function readOverrides(query: URLSearchParams): Partial<FileOwner> {
   const mode = query.get('mode');
   return {
-    ...(query.has('user') ? { user: readId(query, 'user') } : {}),
-    ...(query.has('user') || query.has('group') ? { group: readId(query, 'group') } : {}),
+    ...(query.has('user') ? { user: readUidOrGid(query, 'user') } : {}),
+    ...(query.has('user') || query.has('group') ? { group: readUidOrGid(query, 'group') } : {}),
     ...(mode === null ? {} : { mode: readMode(mode) }),
   };
 }
@@ -142,7 +142,7 @@ function readMode(text: string): number {
   throw apiError('BadRequest', `mode must be an octal number such as 644, not "${text}"`);
 }
 
-async function sendEntry(session: Session, work: FileWork, response: ServerResponse): Promise<void> {
+async function sendEntry(session: Session, work: FileOperation, response: ServerResponse): Promise<void> {
   const line = await readLine(session.stdout);
   if (line === undefined) throw await explain(session, work);
   const entry = parseFileEntry(line);
@@ -183,7 +183,7 @@ async function* cutOff(chunks: AsyncIterable<Buffer>, sizeBytes: number): AsyncG
   if (left > 0) throw new Error('the file was truncated while it was read');
 }
 
-async function sendArchive(session: Session, work: FileWork, response: ServerResponse): Promise<void> {
+async function sendArchive(session: Session, work: FileOperation, response: ServerResponse): Promise<void> {
   // Wait for the first bytes, because an error response is no longer possible once the archive has begun.
   if (!session.stdout.readableEnded)
     await Promise.race([once(session.stdout, 'readable'), once(session.stdout, 'end')]);
@@ -196,10 +196,10 @@ async function sendArchive(session: Session, work: FileWork, response: ServerRes
 async function sendToEnd(session: Session, response: ServerResponse): Promise<void> {
   await pipeline(session.stdout, response, { end: false });
   if ((await session.ended) === 0) response.end();
-  else breakOff(response);
+  else abortResponse(response);
 }
 
-async function receive(session: Session, work: FileWork, asked: SubresourceRequest): Promise<void> {
+async function receive(session: Session, work: FileOperation, asked: SubresourceRequest): Promise<void> {
   const { request, response } = asked;
   const sent =
     work.action === 'delete'
@@ -218,7 +218,7 @@ async function receive(session: Session, work: FileWork, asked: SubresourceReque
 /** A move does not wait for a slow upload, so what was written may have missed the last copy of the disk. */
 async function requireSameDisk(
   { object, readAgain }: SubresourceRequest,
-  { action, path }: FileWork,
+  { action, path }: FileOperation,
 ): Promise<void> {
   const before = object as unknown as Instance; // both are stored Instances
   const now = (await readAgain()) as unknown as Instance; // both are stored Instances
@@ -229,7 +229,7 @@ async function requireSameDisk(
   );
 }
 
-async function explain(session: Session, work: FileWork): Promise<Error> {
+async function explain(session: Session, work: FileOperation): Promise<Error> {
   return toApiError(await session.ended, work);
 }
 
@@ -247,7 +247,7 @@ const reasons: Readonly<Record<string, StatusReason>> = {
   EPERM: 'Forbidden',
 };
 
-function toApiError(errno: number, work: FileWork): Error {
+function toApiError(errno: number, work: FileOperation): Error {
   const doing = `${work.action} ${work.path}`;
   const ids = errno === unmappedId ? listRequiredIds(work) : [];
   if (ids.length > 0) {
@@ -265,7 +265,7 @@ function toApiError(errno: number, work: FileWork): Error {
   return apiError(reasons[code] ?? 'InternalError', `${doing}: ${what}`);
 }
 
-function listRequiredIds(work: FileWork): readonly string[] {
+function listRequiredIds(work: FileOperation): readonly string[] {
   if (!('owner' in work)) return [];
   const ids = work.action === 'unpack' ? (['user', 'group'] as const) : (work.required ?? []);
   return ids.flatMap((id) => (work.owner?.[id] === undefined ? [] : [`${id} ${work.owner[id]}`]));

@@ -2,7 +2,7 @@ import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, storageVolumes } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { adoptionHold, type FillProgress, type FillOrder } from '../api/instance/adoption.ts';
+import { adoptionHold, type DiskFillProgress, type DiskFillQuery } from '../api/instance/adoption.ts';
 import { musterGroup } from '../api/meta.ts';
 import { mastersGroup } from '../api/names.ts';
 import type {
@@ -58,7 +58,7 @@ async function serve(
   if (beingFilled.has(filled.volume))
     throw apiError('Conflict', `another "muster adopt" is filling the disk of ${metadata.name}`);
   beingFilled.add(filled.volume);
-  const report = (news: FillProgress): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
+  const report = (news: DiskFillProgress): boolean => asked.response.write(`${JSON.stringify(news)}\n`);
   asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
   try {
     report({
@@ -91,7 +91,7 @@ async function findFilled(
 
 async function fill(
   host: Host,
-  order: Filled & FillOrder,
+  order: Filled & DiskFillQuery,
   report: (progress: string) => void,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -104,7 +104,7 @@ async function fill(
   return host.fill({ ...order, rootfs }, report, signal);
 }
 
-function readOrder(query: URLSearchParams): FillOrder {
+function readOrder(query: URLSearchParams): DiskFillQuery {
   const [pid = '', base = '', directory = ''] = ['pid', 'base', 'folder'].map((key) => query.get(key) ?? '');
   const pass = (['changing', 'last', 'snapshot'] as const).find((word) => word === query.get('pass'));
   if (

@@ -2,7 +2,7 @@ import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { openMessages } from '../apiserver/channels/open-messages.ts';
+import { openWebSocketResponse } from '../apiserver/channels/open-web-socket-response.ts';
 import { flushHead } from '../apiserver/http/exchange.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import { asUpgrade } from '../apiserver/http/upgrade.ts';
@@ -101,7 +101,7 @@ async function* untilRestart(
 
 async function beginAnswer({ request, response }: SubresourceRequest): Promise<Writable> {
   const upgrade = asUpgrade(response);
-  if (upgrade !== undefined) return openMessages({ request, response: upgrade }, 'bytes');
+  if (upgrade !== undefined) return openWebSocketResponse({ request, response: upgrade }, 'bytes');
   response.statusCode = 200;
   response.setHeader('content-type', 'text/plain');
   // A client that follows a silent console waits for the headers.

@@ -5,9 +5,9 @@ import { channelProtocols } from '../api/formats/channels.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { clusters, profiles } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
-import { expandPresent } from '../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
-import { incomingHold, readRsyncQuery } from '../api/instance/incoming.ts';
+import { incomingRsyncHold, readRsyncQuery } from '../api/instance/incoming.ts';
 import { shouldRun } from '../api/instance/should-run.ts';
 import { clusterName } from '../api/names.ts';
 import { serveChannels } from '../apiserver/channels/serve-channels.ts';
@@ -21,7 +21,7 @@ import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { requireUpgrade } from './serve-session.ts';
-import { requireVerb, whileItStays } from './serve-sftp.ts';
+import { requireVerb, serveWhileInstanceIsLocal } from './serve-sftp.ts';
 
 export interface RsyncDeps {
   readonly host: Host;
@@ -44,17 +44,17 @@ export async function serveRsync(asked: SubresourceRequest, deps: RsyncDeps): Pr
   const hostName = instanceHostName(namespace, name);
   const { state = 'Stopped' } = (await deps.host.instances.observe(hostName, asked.signal)) ?? {};
   const isAtRest = (now: Instance): boolean =>
-    isReceiving ? now.spec.hold === incomingHold : now.spec.hold === undefined && !shouldRun(now);
+    isReceiving ? now.spec.hold === incomingRsyncHold : now.spec.hold === undefined && !shouldRun(now);
   if (state !== 'Stopped' || !isAtRest(instance))
     throw apiError(
       'Conflict',
-      `instance ${name} must be stopped, ${isReceiving ? `with spec.hold set to ${incomingHold}` : 'and not on hold'}`,
+      `instance ${name} must be stopped, ${isReceiving ? `with spec.hold set to ${incomingRsyncHold}` : 'and not on hold'}`,
     );
   const volume = volumeName(hostName, uidOf(instance));
   const exchange = await (isReceiving
     ? openReceiver(asked, deps, instance, volume)
     : openSender(asked, deps, { volume }));
-  await whileItStays(asked, deps.clock, isAtRest, (signal) =>
+  await serveWhileInstanceIsLocal(asked, deps.clock, isAtRest, (signal) =>
     serveExchange(asked, deps.clock, exchange, signal),
   );
 }
@@ -94,7 +94,7 @@ async function openReceiver(
     clusterApi.get(clusters, { name: clusterName }, signal),
     clusterApi.list(profiles, { namespace: instance.metadata.namespace ?? '' }, signal),
   ]);
-  const { security } = expandPresent(instance, (name) =>
+  const { security } = expandWithExistingProfiles(instance, (name) =>
     items.find(({ metadata }) => metadata.name === name),
   );
   const isPrivileged = security.privileged === true && findHostAccess(cluster, instance.metadata).privileged;

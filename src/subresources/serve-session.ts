@@ -2,9 +2,9 @@ import { apiError, isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { channelProtocols } from '../api/formats/channels.ts';
 import { serveChannels } from '../apiserver/channels/serve-channels.ts';
-import { servePorts } from '../apiserver/channels/serve-ports.ts';
+import { servePortForward } from '../apiserver/channels/serve-port-forward.ts';
 import { serveStreams } from '../apiserver/channels/serve-streams.ts';
-import { chooseProtocol, isSpdy, takeSpdy } from '../apiserver/channels/take-connection.ts';
+import { chooseProtocol, isSpdy, upgradeToSpdy } from '../apiserver/channels/take-connection.ts';
 import { isTrue } from '../apiserver/http/request-info.ts';
 import { asUpgrade, type UpgradeResponse } from '../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
@@ -13,7 +13,7 @@ import { createDeadline } from '../base/deadline.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 import type { InstanceDriver, InstanceProgram } from '../hostagent/instance/driver.ts';
 import { openInstance } from './open-instance.ts';
-import { readId } from './read-id.ts';
+import { readUidOrGid } from './read-uid-or-gid.ts';
 import { refuseSimulated } from './refuse-simulated.ts';
 import type { SessionSlots } from './session-slots.ts';
 import { ShellRegistry } from './shell-registry.ts';
@@ -64,12 +64,12 @@ export class SessionServer {
     const protocol = chooseProtocol(request, [portProtocols[isSpdy(request) ? 'spdy' : 'websocket']]);
     const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     await openInstance(driver, instance, () => Promise.resolve());
-    const connection = await takeSpdy({ request, response }, protocol);
+    const connection = await upgradeToSpdy({ request, response }, protocol);
     const cut = (): void => {
       connection.destroy();
     };
     signal.addEventListener('abort', cut, { once: true });
-    await servePorts(connection, this.#clock, async (port, over) => {
+    await servePortForward(connection, this.#clock, async (port, over) => {
       const leave = this.#slots.enter(instance);
       over.addEventListener('abort', leave, { once: true });
       const session = await this.#open(driver, asked, over, (name, either) =>
@@ -178,8 +178,8 @@ function readProgram(query: URLSearchParams): InstanceProgram {
   const directory = query.get('directory');
   return {
     words: query.getAll('command'),
-    user: readId(query, 'user'),
-    group: readId(query, 'group'),
+    user: readUidOrGid(query, 'user'),
+    group: readUidOrGid(query, 'group'),
     environment: Object.fromEntries(query.getAll('env').map(readVariable)),
     ...(directory === null ? {} : { directory }),
     ...(isTrue(query.get('tty')) ? { terminal: readTerminal(query) } : {}),

@@ -33,7 +33,7 @@ export async function serveSftp(
     throw apiError('BadRequest', 'sftp must be read or write');
   if (verb === 'update') await Promise.all([requireVerb(asked, 'get'), requireVerb(asked, 'delete')]);
   const instance = asked.object as unknown as Instance; // the Instance was validated when stored
-  await whileItStays(
+  await serveWhileInstanceIsLocal(
     asked,
     clock,
     () => true,
@@ -52,7 +52,7 @@ export async function serveSftp(
 }
 
 /** Aborts `serve` once the instance has left this member, or is no longer `isUsable`. */
-export async function whileItStays(
+export async function serveWhileInstanceIsLocal(
   asked: SubresourceRequest,
   clock: Clock,
   isUsable: (now: Instance) => boolean,

@@ -5,11 +5,11 @@ import { instances, snapshots, storageVolumes } from '../api/generated/resources
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { linkOfUser } from '../api/link/link.ts';
-import { findLiveReport, findLiveRequest } from '../api/link/live-transfer.ts';
+import { findLiveTransferReport, findLiveTransferRequest } from '../api/link/live-transfer.ts';
 import { musterGroup } from '../api/meta.ts';
 import { membersGroup } from '../api/names.ts';
 import { readLiveLimits, type LiveLimits } from '../api/placement/live-move.ts';
-import { findKeptPool } from '../api/placement/move.ts';
+import { findUnchangedSharedPool } from '../api/placement/move.ts';
 import type {
   StreamedSubresource,
   SubresourceRequest,
@@ -19,19 +19,19 @@ import { describeError } from '../base/describe-error.ts';
 import { repeat } from '../base/repeat.ts';
 import { uidOf } from '../hostagent/agent-tools.ts';
 import type { Host } from '../hostagent/host.ts';
-import type { LiveTarget } from '../hostagent/instance/driver.ts';
+import type { LiveMigrationTarget } from '../hostagent/instance/driver.ts';
 import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
 import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
-import type { Sending } from '../hostagent/storage/driver.ts';
+import type { SendVolumeRequest } from '../hostagent/storage/driver.ts';
 import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import {
   completeOutcome,
   outcomeTrailer,
   refusedOutcome,
-  transferSilenceMs,
+  transferIdleTimeoutMs,
 } from '../hostagent/transfer/remote-source.ts';
-import { aboutSnapshot, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
+import { toSnapshotCall, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
 import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
 import { forwardRequest, type ForwardingContext } from './forward-request.ts';
 
@@ -45,7 +45,7 @@ export interface TransferDeps {
   readonly clock: Clock;
 }
 
-type Admit = (asked: SubresourceRequest, call: TransferCall) => Sending;
+type Admit = (asked: SubresourceRequest, call: TransferCall) => SendVolumeRequest;
 
 /**
  * `transfer`: members fetch disks from this member, and linked clusters fetch the snapshots and VMs offered to them. Users
@@ -89,7 +89,7 @@ const admitCopy: Admit = ({ object }, call) => {
   const place = locateSnapshot(snapshot);
   if (place === undefined)
     throw apiError('Conflict', `snapshot ${snapshot.metadata.name} has not been taken yet`);
-  return { volume: place.volume, call: aboutSnapshot(call, place.snapshot) };
+  return { volume: place.volume, call: toSnapshotCall(call, place.snapshot) };
 };
 
 async function serve(
@@ -126,7 +126,7 @@ async function serve(
       stack.defer(
         repeat(
           clock,
-          () => transferSilenceMs / 2,
+          () => transferIdleTimeoutMs / 2,
           () => asked.response.write(' '),
         ),
       );
@@ -179,20 +179,20 @@ async function sendMachine(
   );
 }
 
-type Terms = Omit<LiveTarget, 'answers'>;
+type Terms = Omit<LiveMigrationTarget, 'answers'>;
 
 function findMove(instance: Instance, { query, user }: SubresourceRequest): Terms | undefined {
   const { live, phase, to = '' } = instance.status?.move ?? {};
   const isMeant = live === true && phase === 'Finishing' && user.name === `system:member:${to}`;
   return isMeant
-    ? { limits: parseLimits(query), isDiskShared: findKeptPool(instance) !== undefined }
+    ? { limits: parseLimits(query), isDiskShared: findUnchangedSharedPool(instance) !== undefined }
     : undefined;
 }
 
 /** The limits come from this cluster's own report, so that the other cluster cannot choose how long the VM is paused. */
 function findOffer(instance: Instance, link: string): Terms | undefined {
-  const { step, cluster } = findLiveRequest(instance) ?? {};
-  const report = findLiveReport(instance, instance.spec.hold);
+  const { step, cluster } = findLiveTransferRequest(instance) ?? {};
+  const report = findLiveTransferReport(instance, instance.spec.hold);
   const isMeant = step === 'Send' && cluster === link && report?.state === 'Offered';
   return isMeant ? { limits: readLiveLimits(report), run: report.run } : undefined;
 }
@@ -216,7 +216,7 @@ async function answer(
   { describeFailure, request, response, signal }: SubresourceRequest,
   read: () => AsyncIterable<Buffer>,
 ): Promise<void> {
-  response.setTimeout(transferSilenceMs, () => response.destroy());
+  response.setTimeout(transferIdleTimeoutMs, () => response.destroy());
   response.writeHead(200, { 'content-type': 'application/octet-stream', trailer: outcomeTrailer });
   let outcome = completeOutcome;
   try {

@@ -1,7 +1,7 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { defaultNamespace } from '../api/names.ts';
-import { Counts } from '../base/counts.ts';
+import { KeyedCounters } from '../base/counts.ts';
 
 export const maxSessions = 1_000; // each is a process on the host
 
@@ -10,7 +10,7 @@ export const maxSessions = 1_000; // each is a process on the host
  * more slots than remain free, regardless of the user, so that one tenant cannot lock out the others.
  */
 export class SessionSlots {
-  readonly #open = new Counts();
+  readonly #open = new KeyedCounters();
 
   /** Takes a slot, and returns a function that releases it. Throws `TooManyRequests`. */
   enter({ metadata: { namespace = defaultNamespace } }: Pick<Instance, 'metadata'>): () => void {

@@ -1,27 +1,27 @@
 import { apiError, isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import { TakenUp } from '../apiserver/channels/serve-channels.ts';
-import type { ServedProgram } from '../apiserver/channels/served-program.ts';
+import { SessionResumedElsewhere } from '../apiserver/channels/serve-channels.ts';
+import type { AttachedProcess } from '../apiserver/channels/attached-process.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../base/clock.ts';
-import { Counts } from '../base/counts.ts';
+import { KeyedCounters } from '../base/counts.ts';
 import type { Session } from '../hostagent/exec/session.ts';
-import { KeptShell } from './kept-shell.ts';
+import { DetachableShell } from './detachable-shell.ts';
 import type { SessionSlots } from './session-slots.ts';
 
-export const maxKeptPerUser = 16;
+export const maxShellsPerUser = 16;
 const keptMs = 300_000;
 const lookEveryMs = 10_000;
 
-export interface Joining {
+export interface ShellAttachCallbacks {
   /** Starts the program, which ends with the signal. */
   readonly open: (signal: AbortSignal) => Promise<Session>;
   /** Connects the client until the signal aborts. Calls `finish` if the client will not return. */
-  readonly serve: (program: ServedProgram, signal: AbortSignal, finish: () => void) => Promise<void>;
+  readonly serve: (program: AttachedProcess, signal: AbortSignal, finish: () => void) => Promise<void>;
 }
 
 interface Kept {
-  readonly shell: Promise<KeptShell>;
+  readonly shell: Promise<DetachableShell>;
   /** Aborts when the shell ends permanently. */
   readonly life: AbortController;
   /** Aborts the most recent client. */
@@ -34,21 +34,21 @@ export class ShellRegistry {
   readonly #clock: Clock;
   readonly #slots: SessionSlots;
   readonly #kept = new Map<string, Kept>();
-  readonly #counts = new Counts();
+  readonly #counts = new KeyedCounters();
 
   constructor(clock: Clock, capacity: SessionSlots) {
     this.#clock = clock;
     this.#slots = capacity;
   }
 
-  async join(asked: SubresourceRequest, id: string, { open, serve }: Joining): Promise<void> {
+  async join(asked: SubresourceRequest, id: string, { open, serve }: ShellAttachCallbacks): Promise<void> {
     const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     const key = JSON.stringify([asked.user.name, instance.metadata.uid, id]);
     const kept = this.#kept.get(key) ?? this.#begin(key, asked.user.name, instance, open);
     const finish = (): void => kept.life.abort(new Error('the shell has exited'));
     const client = new AbortController();
     kept.stopWaiting?.();
-    kept.client?.abort(new TakenUp());
+    kept.client?.abort(new SessionResumedElsewhere());
     kept.client = client;
     const signal = AbortSignal.any([asked.signal, client.signal, kept.life.signal]);
     try {
@@ -62,16 +62,16 @@ export class ShellRegistry {
     }
   }
 
-  #begin(key: string, user: string, instance: Instance, open: Joining['open']): Kept {
-    if (this.#counts.of(user) >= maxKeptPerUser) {
-      const message = `${user} already has ${maxKeptPerUser} shells on this member: close one, or wait until the detached ones expire`;
+  #begin(key: string, user: string, instance: Instance, open: ShellAttachCallbacks['open']): Kept {
+    if (this.#counts.of(user) >= maxShellsPerUser) {
+      const message = `${user} already has ${maxShellsPerUser} shells on this member: close one, or wait until the detached ones expire`;
       throw apiError('TooManyRequests', message, { retryAfterSeconds: 60 });
     }
     const leaves = [this.#slots.enter(instance), this.#counts.add(user)];
     const life = new AbortController();
     const kept: Kept = {
       life,
-      shell: open(life.signal).then((session) => new KeptShell(session, this.#clock)),
+      shell: open(life.signal).then((session) => new DetachableShell(session, this.#clock)),
     };
     this.#kept.set(key, kept);
     life.signal.addEventListener('abort', () => {

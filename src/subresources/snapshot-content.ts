@@ -8,7 +8,7 @@ import type { StreamedSubresource } from '../apiserver/subresources/streamed-sub
 import { describeError } from '../base/describe-error.ts';
 import type { Host } from '../hostagent/host.ts';
 import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
-import type { Packing } from '../hostagent/storage/driver.ts';
+import type { ArchiveMode } from '../hostagent/storage/driver.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 import { serveSnapshotRsync } from './serve-rsync.ts';
@@ -48,7 +48,7 @@ export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubres
   };
 }
 
-function readPacking(compression: string): Packing {
+function readPacking(compression: string): ArchiveMode {
   if (compression === 'gzip') return 'gzip';
   if (compression === 'none') return 'stable';
   throw apiError('BadRequest', 'compression must be gzip or none');

@@ -8,9 +8,9 @@ import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/sto
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
 import { createPoolFiles } from '../../src/hostagent/storage/pool-files.ts';
 import { listDatasets, type Dataset } from '../../src/hostagent/storage/zfs/datasets.ts';
-import { predictChange, type DatasetChange } from '../../src/hostagent/storage/zfs/predict-change.ts';
+import { predictListingAfterChange, type DatasetChange } from '../../src/hostagent/storage/zfs/predict-listing-after-change.ts';
 import {
-  aboutSnapshot,
+  toSnapshotCall,
   endTransfer,
   readOffer,
   type VolumeSource,
@@ -232,7 +232,7 @@ function describeTransfers(): void {
       const source: VolumeSource = async function* (call, until) {
         for await (const chunk of here().driver.send(
           here().pool,
-          { volume: sent, call: aboutSnapshot(call, snapshot) },
+          { volume: sent, call: toSnapshotCall(call, snapshot) },
           until,
         )) {
           bytes += chunk.length;
@@ -364,7 +364,7 @@ function describeVolumes(): void {
       destroy /b; destroy /d; destroy /c@2; destroy /e; destroy /a; destroy /c@%; destroy /c`;
     let { datasets } = await listDatasets(work);
     for (const line of changes.replaceAll(' /', ' muster-volumes/').split(/[;\n] +/)) {
-      datasets = predictChange(datasets, line.split(' ') as unknown as DatasetChange); // see above
+      datasets = predictListingAfterChange(datasets, line.split(' ') as unknown as DatasetChange); // see above
       run(`zfs ${line}`);
       assert.deepEqual(summarize(datasets), summarize((await listDatasets(work)).datasets), line);
     }

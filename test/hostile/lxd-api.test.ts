@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import fc from 'fast-check';
 import { buildBusyboxImage } from '../../scripts/build-image.ts';
-import { groups } from '../../src/lxd-api/routes.ts';
+import { routeGroups } from '../../src/lxd-api/routes.ts';
 import { startLxdMember, type LxdMember } from '../support/lxd-api.ts';
 import { seed } from './attack.ts';
 import { oddText } from './targets.ts';
@@ -74,7 +74,7 @@ const parameters = [
 ];
 const request = fc.record({
   route: fc.constantFrom(
-    ...groups.flatMap(({ routes }) => routes.map(({ method, path }) => ({ method, path }))),
+    ...routeGroups.flatMap(({ routes }) => routes.map(({ method, path }) => ({ method, path }))),
   ),
   names: fc.array(fc.oneof(oddText, fc.constantFrom('one', 'one', 'local', 'custom')), {
     minLength: 4,

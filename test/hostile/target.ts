@@ -3,7 +3,7 @@ import { request as requestHttps } from 'node:https';
 import { Agent, request } from 'undici';
 import { describeDataDir } from '../../src/membership/files/data-dir.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../src/membership/pki/keys.ts';
-import { signClientCertificate, signOwnCertificate } from '../../src/membership/pki/certificates.ts';
+import { signClientCertificate, createSelfSignedCertificate } from '../../src/membership/pki/certificates.ts';
 import { createTestClient, type ClientTls, type TestClient } from '../support/apiserver/api-client.ts';
 import { DaemonCluster } from '../support/members/daemon-cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -106,7 +106,7 @@ export async function startTarget(): Promise<Target> {
   const state = { isHarmed: false, round: 0, samples: [] as readonly Sample[] };
 
   const joinerKeyPem = createPrivateKeyPem();
-  const joinerCertPem = await signOwnCertificate(joinerKeyPem, joinerName, performance.timeOrigin);
+  const joinerCertPem = await createSelfSignedCertificate(joinerKeyPem, joinerName, performance.timeOrigin);
   const logins: Record<LoginName, ClientTls> = {
     joiner: { caPem: authorityPem, certPem: joinerCertPem, keyPem: joinerKeyPem },
     nobody: { caPem: authorityPem },

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { secrets } from '../../src/api/builtin.ts';
 import { backupSchedules, snapshots } from '../../src/api/generated/resources.ts';
-import type { BackupLabel } from '../../src/backup/backup-index.ts';
+import type { BackupHeader } from '../../src/backup/backup-index.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -29,7 +29,7 @@ describe('cluster: incremental backups', function () {
   const place = (): string => path.join(cluster().directory, 'backups');
   const key = (): readonly string[] => ['--key-file', path.join(cluster().directory, 'backup.key')];
   const list = async (from = place()) =>
-    (JSON.parse(await muster('backup', 'list', from, '-o', 'json')) as { items: BackupLabel[] }).items;
+    (JSON.parse(await muster('backup', 'list', from, '-o', 'json')) as { items: BackupHeader[] }).items;
   const hasRelayed = (): boolean =>
     readFileSync(cluster().lab.member(2).logFile, 'utf8').includes('relays this member');
 

@@ -6,7 +6,7 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
 import { instances, members, networks } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { discardAnnotation } from '../../src/api/names.ts';
+import { discardStraysAnnotation } from '../../src/api/names.ts';
 import type { LxcState } from '../../src/hostagent/instance/lxc/lxc-state.ts';
 import { buildPlacedInstance, createSurroundings, getInstance } from '../support/host/host-objects.ts';
 import type { KillPoint } from '../support/host/kill-points.ts';
@@ -300,7 +300,7 @@ describe('slow: what becomes of instances', function () {
 
   it('removes a stray with its disk on request', async () => {
     const [stray] = await untilStrays((found) => found?.length === 1);
-    const patch = { metadata: { annotations: { [discardAnnotation]: stray?.id } } };
+    const patch = { metadata: { annotations: { [discardStraysAnnotation]: stray?.id } } };
     await agent.ask({ verb: 'patch', resource: members, name: { name: 'm1' }, patch });
     await untilStrays((found) => found === undefined);
     assert.deepEqual([volumesOf('cut'), recordsOf('cut'), existsSync(stateFile('cut'))], [[], [], false]);

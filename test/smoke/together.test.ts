@@ -4,7 +4,7 @@ import { readSeed } from '../../scripts/test/seed.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { instances, networkForwards, profiles, snapshots } from '../../src/api/generated/resources.ts';
-import { expandPresent } from '../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../src/api/instance/expand-instance.ts';
 import { isServing } from '../../src/api/instance/is-ready.ts';
 import { createRandom } from '../proof/random.ts';
 import { neverAborted } from '../support/build-objects.ts';
@@ -106,7 +106,7 @@ describe('smoke: features together', function () {
     }
     await muster('profile device add app eth0 nic network=musterbr0 limits.ingress=10Mbit');
     const known = await cluster().list(profiles);
-    const { devices } = expandPresent(last, (name) => known.find(({ metadata }) => metadata.name === name));
+    const { devices } = expandWithExistingProfiles(last, (name) => known.find(({ metadata }) => metadata.name === name));
     assert.equal(devices.get('eth0')?.nic?.ingressLimit, '10Mbit');
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { secrets, type Secret } from '../../src/api/builtin.ts';
 import { compileKindSchema } from '../../src/apiserver/schema/kind-schema.ts';
-import { translateCompose, type Composition } from '../../src/cli/compose/translate-compose.ts';
+import { translateCompose, type ComposeTranslation } from '../../src/cli/compose/translate-compose.ts';
 import { parseDocument } from '../../src/documents/parse-yaml.ts';
 import { readDefinitions } from './kinds.ts';
 
@@ -11,7 +11,7 @@ const schemas = new Map(readDefinitions().map(({ kind }) => [kind.kind, compileK
 export async function compose(
   text: string,
   files: Readonly<Record<string, string>> = {},
-): Promise<Composition> {
+): Promise<ComposeTranslation> {
   const composition = await translateCompose(parseDocument(text, 'compose.yaml'), {
     directory: '/srv/My Shop',
     home: '/home/me',
@@ -34,7 +34,7 @@ export async function compose(
 }
 
 /** The decoded data of each Secret, by name. */
-export function readSecretsOf({ objects }: Composition): Record<string, Record<string, string>> {
+export function readSecretsOf({ objects }: ComposeTranslation): Record<string, Record<string, string>> {
   const decode = ({ data = {} }: Secret) =>
     Object.fromEntries(
       Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
@@ -44,7 +44,7 @@ export function readSecretsOf({ objects }: Composition): Record<string, Record<s
 }
 
 /** The spec of the last object, which is the last service's. */
-export function readLastSpec({ objects }: Composition): object | undefined {
+export function readLastSpec({ objects }: ComposeTranslation): object | undefined {
   const last = objects.at(-1);
   return last !== undefined && 'spec' in last ? last.spec : undefined;
 }

@@ -1,4 +1,4 @@
-import { withDefaults } from '../../src/api/access/restriction.ts';
+import { withRestrictionDefaults } from '../../src/api/access/restriction.ts';
 import { limitRanges, resourceQuotas } from '../../src/api/builtin.ts';
 import { restrictions } from '../../src/api/generated/resources.ts';
 import type { RestrictionSpec } from '../../src/api/generated/restriction.ts';
@@ -36,7 +36,7 @@ export function readLimits(namespace: string | undefined): Limits {
     quotas: listObjects(resourceQuotas, namespace).items,
     defaults: read('default', 'defaultRequest', 'max'),
     maxima: read('max'),
-    allowed: listObjects(restrictions, namespace).items.map(({ spec }) => withDefaults(spec)),
+    allowed: listObjects(restrictions, namespace).items.map(({ spec }) => withRestrictionDefaults(spec)),
   };
 }
 
@@ -47,7 +47,7 @@ export function whyRestricted(
 ): string | undefined {
   if (may({ verb: 'update', resource: restrictions }) === true) return undefined;
   const isForbidden = listObjects(restrictions, namespace).items.some(
-    ({ spec }) => !withDefaults(spec)[rule],
+    ({ spec }) => !withRestrictionDefaults(spec)[rule],
   );
   const what = rule === 'backups' ? 'exports and publishing' : 'snapshots';
   return isForbidden ? `The Restriction of namespace ${namespace ?? ''} does not allow ${what}.` : undefined;

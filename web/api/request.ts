@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { ApiError, apiError, reasonsByCode, type Status } from '../../src/api/api-error.ts';
-import { parseWarnings, restatesRequest } from '../../src/api/warnings.ts';
+import { parseWarnings, isRedundantWarning } from '../../src/api/warnings.ts';
 import { isJsonObject, parseJson } from '../../src/base/json-object.ts';
 import { formatQuery, type Query } from '../model/links.ts';
 
@@ -57,7 +57,7 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
   if (method !== 'GET' && query?.['dryRun'] === undefined) {
     const warnings = parseWarnings(response.headers.get('warning') ?? '').filter(
       (text) =>
-        !restatesRequest(text, { method, path }) &&
+        !isRedundantWarning(text, { method, path }) &&
         !confirmedEffects.peek().some((one) => text.includes(one)),
     );
     if (warnings.length > 0) latestWarnings.value = warnings;

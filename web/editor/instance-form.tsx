@@ -3,7 +3,7 @@ import { useId } from 'preact/hooks';
 
 import { imageType } from '../../src/api/defaults.ts';
 import { imageRemotes, images, networks, storagePools } from '../../src/api/generated/resources.ts';
-import { machineDefaults } from '../../src/api/instance/machines.ts';
+import { vmDefaults } from '../../src/api/instance/machines.ts';
 import { driverHas } from '../../src/api/storage/driver-capabilities.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { getObject, listNames, listObjects } from '../api/objects.ts';
@@ -77,14 +77,14 @@ export function InstanceForm({ isNew = false, isTemplate = false, ...form }: Ins
         <div class="setting-grid">
           <SettingField
             {...form}
-            setting={spec('resources.cpus', 'CPUs', limit('cpu', `${machineDefaults.cpus}`), '')}
+            setting={spec('resources.cpus', 'CPUs', limit('cpu', `${vmDefaults.cpus}`), '')}
           />
           <SettingField
             {...form}
             setting={spec(
               'resources.memory',
               'Memory',
-              limit('memory', formatBytes(machineDefaults.memoryBytes)),
+              limit('memory', formatBytes(vmDefaults.memoryBytes)),
               'Such as 512MiB or 4GiB.',
             )}
           />

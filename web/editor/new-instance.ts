@@ -3,8 +3,8 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
 import { ignoreReasons } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
-import { withoutIdentity } from '../../src/api/instance/without-history.ts';
+import { nameRemoteImage, parseRemoteImageRef, imageTypeForVmFlag } from '../../src/api/image/remote-image-ref.ts';
+import { withoutMacAndIpAddresses } from '../../src/api/instance/without-one-shot-requests.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { readQuery } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
@@ -40,14 +40,14 @@ export function proposeInstance(): Instance | undefined {
     apiVersion,
     kind,
     metadata: { name: `${stem}-${number}`, namespace },
-    spec: like === undefined ? spec : withoutIdentity(like.spec),
+    spec: like === undefined ? spec : withoutMacAndIpAddresses(like.spec),
   };
 }
 
 /** For a remote image such as `images:debian/13`, creates the Image first, as `muster launch` does. */
 export async function createInstance(edited: KubernetesObject, isDryRun: boolean): Promise<KubernetesObject> {
   const [given, type] = ['image', 'type'].map((key) => valueAt(edited, ['spec', key]));
-  const source = typeof given === 'string' ? parseRemoteWord(given) : undefined;
+  const source = typeof given === 'string' ? parseRemoteImageRef(given) : undefined;
   if (source === undefined)
     return isDryRun
       ? tryWrite(toCreate<KubernetesObject>(instances, edited))
@@ -57,7 +57,7 @@ export async function createInstance(edited: KubernetesObject, isDryRun: boolean
   const instance = withValue(edited, ['spec', 'image'], name);
   const checked = await tryWrite(toCreate<KubernetesObject>(instances, instance));
   if (isDryRun) return checked;
-  const spec = { source, ...typeFor(word), autoUpdate: true, cached: true };
+  const spec = { source, ...imageTypeForVmFlag(word), autoUpdate: true, cached: true };
   await create(images, { metadata: { name, namespace: checked.metadata.namespace ?? '' }, spec }).catch(
     ignoreReasons('AlreadyExists'),
   );

@@ -1,11 +1,11 @@
 import { describeEffect, effectLabels, levelOfEffects, type PlanLevel } from '../../src/api/plan.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { listConsequences, type Effects } from '../model/effects.ts';
-import type { Tone } from '../../src/api/status-summary.ts';
+import type { StatusTone } from '../../src/api/status-summary.ts';
 import { capitalize, count } from '../model/words.ts';
 import { Badge, SmallTable } from '../widgets/parts.tsx';
 
-const tones: Readonly<Record<PlanLevel, Tone>> = {
+const tones: Readonly<Record<PlanLevel, StatusTone>> = {
   none: 'idle',
   changes: 'busy',
   disruption: 'warn',

@@ -1,11 +1,11 @@
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
-import { expandPresent } from '../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../src/api/instance/expand-instance.ts';
 import { musterApiVersion, type KubernetesObject } from '../../src/api/meta.ts';
 import { findReferences, resourceOfKind } from '../../src/api/references/find-references.ts';
 import type { ReferenceField } from '../../src/api/references/reference-field.ts';
-import { withInherited } from '../../src/api/references/with-inherited.ts';
+import { withInheritedReferences } from '../../src/api/references/with-inherited-references.ts';
 import { isJsonObject, valueAt } from '../../src/base/json-object.ts';
 import { findKnownResource, identify, refer, type AnyResource, type Reference } from './kinds.ts';
 
@@ -43,7 +43,7 @@ function listDeclared(
   getProfile: (name: string) => Profile | undefined,
 ): readonly Named[] {
   const instance = object.kind === 'Instance' ? (object as Instance) : undefined; // `kind` was checked
-  const whole = instance && withInherited(instance, expandPresent(instance, getProfile).devices);
+  const whole = instance && withInheritedReferences(instance, expandWithExistingProfiles(instance, getProfile).devices);
   // Its member comes first, as the most likely cause of a problem.
   return ['status', 'spec']
     .flatMap((part) =>

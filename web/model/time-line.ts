@@ -3,12 +3,12 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { isOwnComponent } from '../../src/api/names.ts';
 import { identify, type Reference } from './kinds.ts';
 import { listOwnedFields, listOwners, pageManagerPrefix } from './owners.ts';
-import { listConditions, type Tone } from '../../src/api/status-summary.ts';
+import { listConditions, type StatusTone } from '../../src/api/status-summary.ts';
 
 export interface Moment {
   readonly atMs: number;
   readonly of: Reference;
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly title: string;
   readonly text: string;
   readonly by?: string | undefined;

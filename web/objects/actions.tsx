@@ -2,7 +2,7 @@ import { Ellipsis, Pencil, Trash2 } from 'lucide';
 
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { manifestAnnotation, seedAnnotation } from '../../src/api/names.ts';
+import { manifestAnnotation, seedManifestDigestAnnotation } from '../../src/api/names.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { navigate, pathname, openObject } from '../api/address.ts';
 import { nameClearly } from '../api/namespace.ts';
@@ -169,7 +169,7 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
   // An initial object stays deleted.
   const manifest = objects
     .map(({ metadata: { annotations = {} } }) =>
-      annotations[seedAnnotation] === undefined ? annotations[manifestAnnotation] : undefined,
+      annotations[seedManifestDigestAnnotation] === undefined ? annotations[manifestAnnotation] : undefined,
     )
     .find(Boolean);
   const some = (names: readonly string[]): string =>

@@ -12,7 +12,7 @@ import { describeError } from '../api/request.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
-import { isProblem, statusSummaryOf, type Tone } from '../../src/api/status-summary.ts';
+import { isProblem, statusSummaryOf, type StatusTone } from '../../src/api/status-summary.ts';
 import { count } from '../model/words.ts';
 import { drawLoad } from '../views/member/member-view.tsx';
 import { planFor } from '../views/member/review.ts';
@@ -22,7 +22,7 @@ const maxSquares = 120;
 // The hover delay. A plan costs a write, so a pointer that only passes over a member must not request one.
 const restMs = 500;
 
-const legend: Readonly<Record<Tone, string>> = {
+const legend: Readonly<Record<StatusTone, string>> = {
   good: 'Running',
   idle: 'Stopped or frozen',
   busy: 'In progress',

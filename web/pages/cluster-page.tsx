@@ -11,7 +11,7 @@ import { session } from '../api/session.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
-import { listConditions, statusSummaryOf, type Tone } from '../../src/api/status-summary.ts';
+import { listConditions, statusSummaryOf, type StatusTone } from '../../src/api/status-summary.ts';
 import { timeOf } from '../model/time-line.ts';
 import { count, formatCpu, spellOut } from '../model/words.ts';
 import { stateColumn } from '../objects/columns.tsx';
@@ -85,7 +85,7 @@ export function ClusterPage() {
 function sumUp(
   all: readonly Member[],
   placed: readonly Instance[],
-): { readonly tone: Tone; readonly text: string } {
+): { readonly tone: StatusTone; readonly text: string } {
   if (session.value?.hasQuorum === false)
     return { tone: 'bad', text: 'The cluster has no quorum. Showing the last known state.' };
   const away = all.filter((one) => statusSummaryOf(one).tone === 'bad').length;

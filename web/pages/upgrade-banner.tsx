@@ -1,9 +1,9 @@
-import { findHold } from '../../src/api/cluster/upgrade-hold.ts';
+import { findUpgradeHold } from '../../src/api/cluster/upgrade-hold.ts';
 import { clusters, members } from '../../src/api/generated/resources.ts';
 import { listObjects } from '../api/objects.ts';
 
 export function UpgradeBanner() {
-  const hold = findHold(listObjects(clusters).items[0], listObjects(members).items);
+  const hold = findUpgradeHold(listObjects(clusters).items[0], listObjects(members).items);
   if (hold === undefined) return null;
   return (
     <div class="notice banner" role="note" aria-label="Upgrade">

@@ -1,6 +1,6 @@
 import { Plus, SlidersHorizontal } from 'lucide';
 
-import { rolesOfCluster, rolesOfNamespace } from '../../src/api/access/role-words.ts';
+import { clusterRoleAliases, namespaceRoleAliases } from '../../src/api/access/role-words.ts';
 import * as builtIn from '../../src/api/builtin.ts';
 import { identities } from '../../src/api/generated/resources.ts';
 import { navigate, openObject } from '../api/address.ts';
@@ -31,7 +31,7 @@ const wholeForm = (resource: AnyResource): CreateAction => ({
 /** Uses the role names of `muster auth grant`. */
 function askForGrant(resource: typeof builtIn.roleBindings): void {
   const { namespaced } = resource;
-  const roles = namespaced ? rolesOfNamespace : rolesOfCluster;
+  const roles = namespaced ? namespaceRoleAliases : clusterRoleAliases;
   ask<'kind' | 'name' | 'namespace' | 'role'>({
     title: namespaced ? 'Grant a role in a namespace' : 'Grant a cluster-wide role',
     prompts: [

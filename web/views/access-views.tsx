@@ -1,6 +1,6 @@
 import { KeyRound } from 'lucide';
 
-import { rolesOfCluster, rolesOfNamespace } from '../../src/api/access/role-words.ts';
+import { clusterRoleAliases, namespaceRoleAliases } from '../../src/api/access/role-words.ts';
 import * as builtIn from '../../src/api/builtin.ts';
 import { identities, restrictions, sessions } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
@@ -125,13 +125,13 @@ export const accessViews: readonly View[] = [
   {
     resource: builtIn.clusterRoleBindings,
     title: 'Cluster role bindings',
-    columns: listBindingColumns(rolesOfCluster),
+    columns: listBindingColumns(clusterRoleAliases),
     makers: listGrantActions(builtIn.clusterRoleBindings),
   },
   {
     resource: builtIn.roleBindings,
     title: 'Role bindings',
-    columns: listBindingColumns(rolesOfNamespace),
+    columns: listBindingColumns(namespaceRoleAliases),
     makers: listGrantActions(builtIn.roleBindings),
   },
   roleView(builtIn.clusterRoles),

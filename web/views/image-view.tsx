@@ -3,8 +3,8 @@ import { CloudDownload, Plus, RefreshCw, Upload } from 'lucide';
 import { imageType } from '../../src/api/defaults.ts';
 import type { Image } from '../../src/api/generated/image.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
-import { nameSource } from '../../src/api/image/image-source.ts';
-import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/remote-word.ts';
+import { formatImageSource } from '../../src/api/image/image-source.ts';
+import { nameRemoteImage, parseRemoteImageRef, imageTypeForVmFlag } from '../../src/api/image/remote-image-ref.ts';
 import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
@@ -41,7 +41,7 @@ function askToFetch(): void {
     ],
     confirm: 'Download',
     async run({ values: { image, type } }) {
-      const word = parseRemoteWord(image);
+      const word = parseRemoteImageRef(image);
       if (word === undefined)
         throw new Error(`“${image}” has no remote; use REMOTE:ALIAS, such as images:${image}`);
       const vm = type === 'virtual-machine';
@@ -51,7 +51,7 @@ function askToFetch(): void {
       );
       const spec = {
         ...(isAddress ? { source: { url: image } } : { source: word, autoUpdate: true }),
-        ...typeFor({ vm }),
+        ...imageTypeForVmFlag({ vm }),
       };
       openObject(images, await create(images, { metadata: { name, namespace: namespaceForNew() }, spec }));
     },
@@ -83,7 +83,7 @@ function askToUpload(): void {
       };
       const image = await sendImage(
         { name, namespace: namespaceForNew() },
-        typeFor({ vm: type === 'virtual-machine' }),
+        imageTypeForVmFlag({ vm: type === 'virtual-machine' }),
         content,
         showProgress,
       );
@@ -143,7 +143,7 @@ export const imageView: View<Image> = {
       <Card title="Image">
         <Facts
           facts={[
-            ['Source', nameSource(image)],
+            ['Source', formatImageSource(image)],
             ['Type', imageType(image)],
             ['Architecture', image.status?.architecture],
             ['Size', formatSize(image.status?.sizeBytes)],

@@ -2,7 +2,7 @@
 import { members } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { refer } from '../model/kinds.ts';
-import type { Tone } from '../../src/api/status-summary.ts';
+import type { StatusTone } from '../../src/api/status-summary.ts';
 import type { Column } from '../objects/view.ts';
 import { Badge, Card, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 
@@ -17,7 +17,7 @@ interface WithParts<P extends Part = Part> extends KubernetesObject {
   readonly status?: { readonly members?: readonly P[] | undefined } | undefined;
 }
 
-function toneOf({ state, warnings = [] }: Part): Tone {
+function toneOf({ state, warnings = [] }: Part): StatusTone {
   if (state === 'Ready' || state === 'Created') return warnings.length > 0 ? 'warn' : 'good';
   return ['Errored', 'Failed', 'Unavailable'].includes(state) ? 'bad' : 'busy';
 }

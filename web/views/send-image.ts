@@ -3,7 +3,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 
 import type { Image } from '../../src/api/generated/image.ts';
 import { images } from '../../src/api/generated/resources.ts';
-import { importerOf } from '../../src/api/image/image-source.ts';
+import { importingMemberOf } from '../../src/api/image/image-source.ts';
 import { resourcePath } from '../../src/api/resource.ts';
 import { upload, withQuery } from '../api/request.ts';
 import { waitFor } from '../api/read.ts';
@@ -43,7 +43,7 @@ export async function sendImage(
     spec: { ...spec, source: { file: 'upload' }, digest },
   });
   try {
-    await waitFor(images, image, importerOf);
+    await waitFor(images, image, importingMemberOf);
     const address = withQuery(`${resourcePath(images, metadata)}/content`, {
       metadataBytes: metadataBytes?.toString(),
     });

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 
 import { linkTo } from '../model/links.ts';
 import type { Reference } from '../model/kinds.ts';
-import type { StatusSummary, Tone } from '../../src/api/status-summary.ts';
+import type { StatusSummary, StatusTone } from '../../src/api/status-summary.ts';
 import { nowMs } from '../model/now.ts';
 import { formatSpan, formatSize } from '../model/words.ts';
 
@@ -25,7 +25,7 @@ export function Ago({ at }: { readonly at: number | string | undefined }) {
 }
 
 /** Each tone also has a shape, for colour-blind users. */
-export function Dot({ tone }: { readonly tone: Tone }) {
+export function Dot({ tone }: { readonly tone: StatusTone }) {
   return <span class={`dot ${tone}`} />;
 }
 
@@ -179,6 +179,6 @@ export function drawBytesMeter(label: string, usedBytes: number, totalBytes: num
   return <Meter label={label} share={usedBytes / totalBytes} text={text} />;
 }
 
-export function Notice({ tone, children }: Children & { readonly tone: Tone }) {
+export function Notice({ tone, children }: Children & { readonly tone: StatusTone }) {
   return <div class={`notice ${tone}`}>{children}</div>;
 }

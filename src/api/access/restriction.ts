@@ -73,14 +73,14 @@ export function findViolations(object: KubernetesObject, evaluate: RestrictionCo
 
 /** Describes the violating setting, and what the Restriction allows. */
 export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
-  const value = withDefaults(allowed)[rule];
+  const value = withRestrictionDefaults(allowed)[rule];
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
     : `${asked} (requires ${rule}: true)`;
 }
 
 /** An absent list allows every member. */
-export function isInGroups(member: Member | undefined, groups: readonly string[] | undefined): boolean {
+export function isMemberInGroups(member: Member | undefined, groups: readonly string[] | undefined): boolean {
   if (groups === undefined) return true;
   return member !== undefined && memberSettings(member.spec).groups.some((group) => groups.includes(group));
 }
@@ -143,7 +143,7 @@ function evaluateDevice(
   allowed: RestrictionSpec,
 ): readonly Violation[] {
   const { type, disk, nic } = device;
-  const types: readonly string[] = withDefaults(allowed).devices;
+  const types: readonly string[] = withRestrictionDefaults(allowed).devices;
   const isRoot = type === 'disk' && disk?.path === '/';
   const isAllowed = type === 'none' || isRoot || types.includes(type);
   return [
@@ -182,12 +182,12 @@ function evaluateTarget(
   const outside: Violation = { rule: 'clusterGroups', asked: `member ${member} in ${field}` };
   return [
     ...flag(allowed, 'targets', member, field),
-    ...(isInGroups(getMember(member), allowed.clusterGroups) ? [] : [outside]),
+    ...(isMemberInGroups(getMember(member), allowed.clusterGroups) ? [] : [outside]),
   ];
 }
 
 function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: string): readonly Violation[] {
-  return value === undefined || value === false || withDefaults(allowed)[rule]
+  return value === undefined || value === false || withRestrictionDefaults(allowed)[rule]
     ? []
     : [{ rule, asked, detail: value }];
 }
@@ -198,11 +198,11 @@ function listed(
   name: string | undefined,
   asked: string,
 ): readonly Violation[] {
-  return name === undefined || (withDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+  return name === undefined || (withRestrictionDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
 }
 
 /** The defaults are LXD's, except that LXD has no key for a TPM. An absent list allows everything. */
-export function withDefaults({
+export function withRestrictionDefaults({
   privileged = false,
   nesting = false,
   lowLevel = false,

@@ -1,12 +1,12 @@
 /** Maps the short role names that users type to ClusterRoles. */
-export const rolesOfCluster: ReadonlyMap<string, string> = new Map([
+export const clusterRoleAliases: ReadonlyMap<string, string> = new Map([
   ['viewer', 'muster:viewer'],
   ['operator', 'muster:operator'],
   ['manager', 'muster:manager'],
   ['admin', 'cluster-admin'],
 ]);
 
-export const rolesOfNamespace: ReadonlyMap<string, string> = new Map([
+export const namespaceRoleAliases: ReadonlyMap<string, string> = new Map([
   ['viewer', 'view'],
   ['operator', 'edit'],
   ['manager', 'admin'],

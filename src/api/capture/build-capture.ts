@@ -91,11 +91,11 @@ function findRules({ labels = {} }: Snapshot['metadata']): Rules | undefined {
 }
 
 /** Whether a backup, a rollout, a standby copy or a Transfer deletes the Snapshot when it ends. */
-export function hasOwner(metadata: Snapshot['metadata']): boolean {
+export function isManagedSnapshot(metadata: Snapshot['metadata']): boolean {
   return findRules(metadata) !== undefined;
 }
 
 /** A user's own `spec.group` runs the commands in `spec.backup`, as a backup does. */
-export function runsHooks({ metadata, spec }: Snapshot): boolean {
-  return spec.group !== undefined && (!hasOwner(metadata) || findRules(metadata)?.hasHooks === true);
+export function runsBackupHooks({ metadata, spec }: Snapshot): boolean {
+  return spec.group !== undefined && (!isManagedSnapshot(metadata) || findRules(metadata)?.hasHooks === true);
 }

@@ -13,11 +13,11 @@ const words: Readonly<Record<Consistency, string>> = {
   Hooks: 'with hooks',
 };
 
-export const tornMessage =
+export const tornCaptureMessage =
   'it is torn, because the copy outlasted the freeze and has some later writes; ' +
   'raise snapshots.freeze_timeout (spec.snapshots.freezeSeconds) of the instance, or use a pool with native snapshots';
 
-export function isTorn(capture: Capture | undefined): boolean {
+export function isCaptureTorn(capture: Capture | undefined): boolean {
   return capture?.consistency === 'Torn';
 }
 
@@ -25,7 +25,7 @@ export function isTorn(capture: Capture | undefined): boolean {
 export function findInconsistency(capture: Capture | undefined): string | undefined {
   if (capture?.consistency === 'Unknown')
     return 'it may be torn: its member restarted, or the disk moved, while it was taken';
-  return isTorn(capture) ? tornMessage : undefined;
+  return isCaptureTorn(capture) ? tornCaptureMessage : undefined;
 }
 
 /** Returns what holds for all of these together. */

@@ -1,7 +1,7 @@
 import { findCondition } from '../conditions.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 import { readyCondition } from '../report-condition.ts';
-import { type Capture, combineCaptures, findInconsistency, isTorn, tornMessage } from './consistency.ts';
+import { type Capture, combineCaptures, findInconsistency, isCaptureTorn, tornCaptureMessage } from './consistency.ts';
 
 export type CaptureState =
   | { readonly kind: 'taking' }
@@ -17,7 +17,7 @@ export function evaluateCapture(parts: readonly (Snapshot | undefined)[]): Captu
   if (loss !== undefined) return { kind: 'lost', message: loss };
   if (parts.some((part) => part?.status?.takenAt === undefined)) return { kind: 'taking' };
   const capture = combineCaptures(parts.map((part) => part?.status?.capture));
-  if (isTorn(capture)) return { kind: 'unsound', message: tornMessage };
+  if (isCaptureTorn(capture)) return { kind: 'unsound', message: tornCaptureMessage };
   const [missing] = parts[0]?.spec.withVolumes === true ? (capture.missingVolumes ?? []) : [];
   return missing === undefined
     ? { kind: 'sound', capture }

@@ -2,12 +2,12 @@
 import type { InstanceDevice } from '../generated/instance.ts';
 import type { Snapshot, SnapshotStatusCapture } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
-import { hasOwner } from './build-capture.ts';
+import { isManagedSnapshot } from './build-capture.ts';
 
 /** The condition of such a Snapshot that reports whether those of its volumes could be created. */
 export const volumesRequestedCondition = 'VolumesRequested';
 
-export type VolumePart = NonNullable<SnapshotStatusCapture['volumes']>[number];
+export type CapturedVolume = NonNullable<SnapshotStatusCapture['volumes']>[number];
 
 /** Returns the volumes that are part of an instance's state. A read-only volume is not. */
 export function listWritableVolumes(devices: ReadonlyMap<string, InstanceDevice>): string[] {
@@ -22,18 +22,18 @@ export function isWritable(volume: StorageVolume | undefined): boolean {
   return volume?.spec.contentType !== 'iso';
 }
 
-export function listVolumeParts(snapshot: Snapshot | undefined): readonly VolumePart[] {
+export function listCapturedVolumes(snapshot: Snapshot | undefined): readonly CapturedVolume[] {
   return (snapshot?.status?.capture ?? snapshot?.spec.capture)?.volumes ?? [];
 }
 
 /** Tells a part, which may have come from another cluster or the trash, from a later Snapshot with its name. */
-export function isVolumePart({ metadata, spec }: Snapshot): boolean {
+export function isCapturedVolumeSnapshot({ metadata, spec }: Snapshot): boolean {
   const hasOrigin = (spec.partOf ?? spec.from ?? spec.renamedFrom) !== undefined;
-  return spec.of.kind === 'StorageVolume' && hasOrigin && !hasOwner(metadata);
+  return spec.of.kind === 'StorageVolume' && hasOrigin && !isManagedSnapshot(metadata);
 }
 
 /** Returns why the snapshot cannot stand for the whole instance. */
-export function findMissingPart(snapshot: Snapshot): string | undefined {
+export function explainMissingVolumeSnapshot(snapshot: Snapshot): string | undefined {
   const { name } = snapshot.metadata;
   const [missing] = snapshot.status?.capture?.missingVolumes ?? [];
   if (!hasVolumes(snapshot)) return `snapshot ${name} was taken without volumes`;
@@ -42,16 +42,16 @@ export function findMissingPart(snapshot: Snapshot): string | undefined {
 
 /** Whether a restore of the snapshot has to bring back volumes too. */
 export function hasVolumes(snapshot: Snapshot | undefined): boolean {
-  return snapshot?.spec.withVolumes === true || listVolumeParts(snapshot).length > 0;
+  return snapshot?.spec.withVolumes === true || listCapturedVolumes(snapshot).length > 0;
 }
 
 /** Returns the names of the Snapshots that are taken together. Undefined for a single disk, or until the volumes are chosen. */
-export function readGroup({ metadata, spec, status }: Snapshot): string[] | undefined {
+export function readSnapshotGroup({ metadata, spec, status }: Snapshot): string[] | undefined {
   const parts = spec.withVolumes === true ? status?.capture?.volumes : undefined;
   return spec.group ?? (parts && [metadata.name, ...parts.map(({ snapshot }) => snapshot)]);
 }
 
-export function explainSpecRestore(snapshot: string): string {
+export function explainSpecRestoreRefusal(snapshot: string): string {
   return `snapshot ${snapshot} has volumes, which spec.restore cannot bring back; use "muster restore" or an Operation`;
 }
 
@@ -61,7 +61,7 @@ export function nameVolumeCopy(instance: string, volume: string): string {
 }
 
 /** Returns the devices that attach these volumes, each with the volume's new name. They override those of profiles. */
-export function redirectVolumes(
+export function retargetVolumeDevices(
   devices: Iterable<readonly [string, InstanceDevice]>,
   newNames: ReadonlyMap<string, string>,
 ): Record<string, InstanceDevice> {

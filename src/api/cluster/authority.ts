@@ -1,6 +1,6 @@
 import { findCondition } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
-import { saysFingerprint } from '../legacy-messages.ts';
+import { messageHasFingerprint } from '../legacy-messages.ts';
 
 /** The public endpoint that returns the cluster's CA certificates, which are not secret. */
 export const authorityPath = '/muster/v1/authority';
@@ -21,7 +21,7 @@ export type RotationStep =
   | 'Canceled';
 
 /** The public part of a CA rotation. */
-export interface RotationView {
+export interface PublicRotationState {
   readonly step: RotationStep;
   /** SHA-256 of the new CA's certificate (DER), in lower-case hex. */
   readonly id: string;
@@ -34,7 +34,7 @@ export interface RotationView {
 }
 
 /** The public response at `authorityPath`. */
-export interface AuthorityAnswer {
+export interface CaResponse {
   /** The trusted CA certificates as PEM, with the signing CA first. */
   readonly certificates: readonly string[];
   /** When the other CAs stop being trusted. */
@@ -50,8 +50,8 @@ export type RotationRequest =
     }
   | { readonly action: 'cancel' };
 
-export interface RotationAnswer {
-  readonly exchange?: RotationView;
+export interface RotationResponse {
+  readonly exchange?: PublicRotationState;
 }
 
 /** The condition types for a CA rotation: the Cluster's, and each Member's. */
@@ -59,14 +59,14 @@ export const rotationCondition = 'AuthorityExchanged';
 export const memberRotationCondition = 'AuthorityTrusted';
 
 /** Whether a member reports that it has applied this step of this rotation. */
-export function hasReached(
+export function hasReachedRotationStep(
   { status }: Pick<Member, 'status'>,
-  { step, id }: Pick<RotationView, 'id' | 'step'>,
+  { step, id }: Pick<PublicRotationState, 'id' | 'step'>,
 ): boolean {
   const said = findCondition(status, memberRotationCondition);
   return (
     said?.status === 'True' &&
     said.reason === step &&
-    (status?.rotationID === id || saysFingerprint(said, id))
+    (status?.rotationID === id || messageHasFingerprint(said, id))
   );
 }

@@ -6,7 +6,7 @@ import { keyInNamespaceOf, keyOf } from '../resource.ts';
 import { sortNewestFirst } from './restore-point.ts';
 
 /** Returns the time of each instance's newest usable backup, by its key. Without `listed`, backups are matched by name. */
-export function mapBackupTimes(
+export function lastBackupTimeByInstance(
   points: readonly RestorePoint[],
   listed: readonly Instance[] | undefined,
 ): ReadonlyMap<string, string> {

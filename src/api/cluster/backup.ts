@@ -25,7 +25,7 @@ export interface BackupSummary {
 export const backupLabel = 'muster.dev/backup';
 
 /** How many complete backups are kept, unless the schedule sets a number. */
-export const keptBackups = 7;
+export const defaultBackupsToKeep = 7;
 
 /** The reason of an object that has `status.recovery` but no disk. A restore sends a disk only in this state. */
 export const awaitsBackupReason = 'AwaitsBackup';
@@ -41,7 +41,7 @@ export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
 }
 
 /** Returns why a reconciled schedule will start no backup by itself. */
-export function explainUnscheduled({
+export function explainInactiveSchedule({
   spec,
   status,
 }: Pick<BackupSchedule, 'spec' | 'status'>): string | undefined {
@@ -62,7 +62,7 @@ export function describeLockPeriod(lockDays: number): string {
 }
 
 /** Returns how the backups of a schedule with `lockDays` lack that protection. */
-export function findLockGap({ spec, status }: BackupSchedule, nowMs: number): string | undefined {
+export function findObjectLockProblem({ spec, status }: BackupSchedule, nowMs: number): string | undefined {
   const { lastComplete, lastRun, lockedUntil, nextRunAt, running } = status ?? {};
   const hasBackup = lastComplete !== undefined || ['Complete', 'Partial'].includes(lastRun?.state ?? '');
   if (spec.lockDays === undefined || !hasBackup) return undefined;
@@ -89,7 +89,7 @@ export const restoreRefusedReason = 'Refused';
 export const restoredByAnnotation = 'muster.dev/restored-by';
 
 /** An extra attribute of the user that a BackupRestore impersonates. No login or client impersonation can have it. */
-export const restoreExtra = 'authentication.muster.dev/backup-restore';
+export const restoreUserExtraKey = 'authentication.muster.dev/backup-restore';
 
 /**
  * An annotation on an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the
@@ -104,6 +104,6 @@ export function isRestoreFinished({ status }: BackupRestore | Operation): boolea
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
 }
 
-export function isItemFinished({ state }: Pick<BackupRestoreStatusItem, 'state'>): boolean {
+export function isRestoreItemFinished({ state }: Pick<BackupRestoreStatusItem, 'state'>): boolean {
   return ['Restored', 'Unchanged', 'Absent', 'Failed'].includes(state);
 }

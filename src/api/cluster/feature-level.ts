@@ -15,11 +15,11 @@ export const ownFeatureLevels: FeatureLevels = { newest: 6, oldest: 1 };
 /** A cluster rises to this level as soon as all members support it. Higher levels wait: see `upgrade-hold.ts`. */
 export const lastAutomaticLevel = 5;
 
-export const finishCommand = 'muster cluster upgrade --finish';
+export const finishUpgradeCommand = 'muster cluster upgrade --finish';
 
 /** Explains a refusal; completes "spec.field …". */
 export function describeMissingLevel(needed: number, present: number | undefined): string {
-  const remedy = needed > lastAutomaticLevel ? `, then run "${finishCommand}"` : ' first';
+  const remedy = needed > lastAutomaticLevel ? `, then run "${finishUpgradeCommand}"` : ' first';
   return `needs feature level ${needed}, and the cluster's is ${present ?? 'unknown'}; upgrade all members${remedy}`;
 }
 

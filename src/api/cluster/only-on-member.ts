@@ -1,13 +1,13 @@
 import type { Image } from '../generated/image.ts';
 import type { StoragePool } from '../generated/storage-pool.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
-import { holdersOf } from '../image/image-source.ts';
+import { membersWithImage } from '../image/image-source.ts';
 import { keyOf } from '../resource.ts';
 import { isSharedDriver } from '../storage/is-shared-driver.ts';
 
 /** Returns the keys of the images whose only copy is on this member. */
 export function listImagesOnlyOn(member: string, images: readonly Image[]): readonly string[] {
-  return images.filter((image) => holdersOf(image).join() === member).map(keyOf);
+  return images.filter((image) => membersWithImage(image).join() === member).map(keyOf);
 }
 
 /** Returns the keys of the volumes that only this member has. An evacuation moves only those that go with an instance. */

@@ -3,7 +3,7 @@ import type { Cluster, ClusterStatusShutdown } from '../generated/cluster.ts';
 /** The condition reason of an instance that a shutdown of the cluster keeps stopped. */
 export const shutdownReason = 'ClusterShutdown';
 
-export const shutdownHold = {
+export const stoppedByShutdownCondition = {
   status: 'False',
   reason: shutdownReason,
   message: 'stopped until the shutdown of the cluster ends',

@@ -3,7 +3,7 @@ import { isTrue } from '../conditions.ts';
 import { formatTimestamp } from '../formats/timestamp.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Member, MemberStatusFeatureLevels } from '../generated/member.ts';
-import { finishCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
+import { finishUpgradeCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
 import { listFeaturesBetween } from './features.ts';
 
 const defaultHoldHours = 7 * 24;
@@ -22,7 +22,7 @@ export interface UpgradeHold {
 }
 
 /** Leaves out Members without a host: those that are only declared, and those that a cluster restore left behind. */
-export function listJoined(members: readonly Member[]): readonly Member[] {
+export function listJoinedMembers(members: readonly Member[]): readonly Member[] {
   return members.filter(({ status }) => status?.id !== undefined || isTrue(status, 'Online'));
 }
 
@@ -32,12 +32,12 @@ export function newestLevelOf({ status }: Member): number {
 }
 
 /** Returns what keeps the cluster below `level`. */
-export function assessHold(
+export function evaluateUpgradeHold(
   { spec, status }: Cluster,
   members: readonly Member[],
   level: number,
 ): UpgradeHold {
-  const joined = listJoined(members);
+  const joined = listJoinedMembers(members);
   const outdated = joined
     .filter((member) => newestLevelOf(member) < level)
     .map(nameOf)
@@ -74,26 +74,26 @@ function nameOf({ metadata }: Member): string {
   return metadata.name;
 }
 
-export interface HoldReport extends UpgradeHold {
+export interface UpgradeHoldReport extends UpgradeHold {
   readonly waiting: readonly string[];
   readonly advice: string;
 }
 
 /** For clients. Reads the members too, because `status.upgradeHold` is missing or stale under a leader of 0.4.0. */
-export function findHold(cluster: Cluster | undefined, members: readonly Member[]): HoldReport | undefined {
+export function findUpgradeHold(cluster: Cluster | undefined, members: readonly Member[]): UpgradeHoldReport | undefined {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
   const known =
     featureLevel === lastAutomaticLevel && upgradeHold === undefined ? inferLevels(members) : members;
-  const level = Math.max(...listJoined(known).map(newestLevelOf));
+  const level = Math.max(...listJoinedMembers(known).map(newestLevelOf));
   if (cluster === undefined || level <= featureLevel) return undefined;
-  const hold = assessHold(cluster, known, level);
+  const hold = evaluateUpgradeHold(cluster, known, level);
   const advice = hold.isFinishing
     ? 'to keep the hold, remove that request with: kubectl edit cluster cluster'
-    : `the previous release can still be installed; to end the hold once all members are upgraded, run: ${finishCommand}`;
+    : `the previous release can still be installed; to end the hold once all members are upgraded, run: ${finishUpgradeCommand}`;
   return { ...hold, waiting: upgradeHold?.waiting ?? listFeaturesBetween(featureLevel, level), advice };
 }
 
-/** Under a leader of 0.4.0, only its version shows that a member is upgraded: see `reportLevels`. */
+/** Under a leader of 0.4.0, only its version shows that a member is upgraded: see `buildFeatureLevelsStatus`. */
 function inferLevels(members: readonly Member[]): readonly Member[] {
   const runs = ({ status }: Member, minor: string): boolean =>
     status?.version?.startsWith(`${minor}.`) === true;
@@ -105,7 +105,7 @@ function inferLevels(members: readonly Member[]): readonly Member[] {
 }
 
 /** Returns what a member reports in `status.featureLevels`. Every release replaces that field, so a downgrade resets `since`. */
-export function reportLevels(
+export function buildFeatureLevelsStatus(
   own: FeatureLevels,
   reported: MemberStatusFeatureLevels | undefined,
   cluster: Cluster | undefined,

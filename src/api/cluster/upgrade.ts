@@ -1,21 +1,21 @@
-import { findCondition, isTrue, type Conditioned } from '../conditions.ts';
+import { findCondition, isTrue, type ObjectWithConditions } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
 import { withoutWitnesses, isWitness } from './witness.ts';
 
 /** A Member condition. It is absent until the host first needs a reboot. */
 export const needsRebootCondition = 'NeedsReboot';
 
-export interface UpgradeWorld {
+export interface UpgradeInputs {
   readonly members: readonly Member[];
   /** The StoragePools and the CephCluster. */
-  readonly storage: readonly Conditioned[];
+  readonly storage: readonly ObjectWithConditions[];
   /** Whether the cluster is shutting down. A member that restarts would end the shutdown. */
   readonly isShuttingDown?: boolean;
 }
 
 /** Returns why no member may be taken out of service or rebooted now. `current` is the member that is already out. */
 export function findUpgradeObstacle(
-  { isShuttingDown, members, storage }: UpgradeWorld,
+  { isShuttingDown, members, storage }: UpgradeInputs,
   current?: string,
 ): string | undefined {
   if (isShuttingDown === true) return 'the cluster is being shut down';
@@ -45,7 +45,7 @@ export function findUpgradeRefusal(members: readonly Member[], allowDowntime: bo
  * Returns the remaining members in upgrade order. A witness comes first, because a failed update stops no instance there. The
  * leader comes last, so that the leadership changes only once.
  */
-export function orderUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
+export function orderMembersForUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
   const leads = ({ status }: Member): number => Number(status?.roles?.includes('database-leader') === true);
   return members
     .filter(({ metadata }) => !done.includes(metadata.name))

@@ -1,12 +1,12 @@
-import { findJsonExcess } from '../../base/json-limits.ts';
+import { findJsonLimitViolation } from '../../base/json-limits.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { Capture } from '../capture/consistency.ts';
-import { nameVolumeCopy, redirectVolumes } from '../capture/with-volumes.ts';
-import type { Marks } from '../carry-marks.ts';
+import { nameVolumeCopy, retargetVolumeDevices } from '../capture/with-volumes.ts';
+import type { LabelsAndAnnotations } from '../copy-labels-and-annotations.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
 import type { StorageVolumeSpec } from '../generated/storage-volume.ts';
-import { withOwnHardware } from '../instance/machines.ts';
-import { withoutHistory } from '../instance/without-history.ts';
+import { withPinnedHardwareVersion } from '../instance/machines.ts';
+import { withoutOneShotRequests } from '../instance/without-one-shot-requests.ts';
 import { formatTimestamp } from './timestamp.ts';
 
 /** The last entry of an export. A file without it is incomplete. */
@@ -22,8 +22,8 @@ export interface ExportIndex {
   readonly format: typeof format | typeof formatWithVolumes;
   readonly createdAt: string;
   /** An index has either an instance or a volume. */
-  readonly instance?: Marks & { readonly name: string; readonly spec: InstanceSpec };
-  readonly volume?: Marks & { readonly name: string; readonly spec: StorageVolumeSpec };
+  readonly instance?: LabelsAndAnnotations & { readonly name: string; readonly spec: InstanceSpec };
+  readonly volume?: LabelsAndAnnotations & { readonly name: string; readonly spec: StorageVolumeSpec };
   readonly disk: ExportedDisk;
   /** The exported snapshots, oldest first. */
   readonly snapshots: readonly ExportedSnapshot[];
@@ -32,7 +32,7 @@ export interface ExportIndex {
   readonly capture?: Capture | undefined;
 }
 
-export interface ExportedVolume extends ExportedDisk, Marks {
+export interface ExportedVolume extends ExportedDisk, LabelsAndAnnotations {
   readonly name: string;
   readonly spec: StorageVolumeSpec;
 }
@@ -91,7 +91,7 @@ export function buildIndex(content: Omit<ExportIndex, 'format'>): ExportIndex {
 }
 
 export function parseIndex(text: string): ExportIndex {
-  const excess = findJsonExcess(text);
+  const excess = findJsonLimitViolation(text);
   if (excess !== undefined) throw new Error(`its index ${excess}`);
   const index: unknown = JSON.parse(text);
   const { format: found, instance, volume, disk, snapshots, volumes = [] } = isJsonObject(index) ? index : {};
@@ -120,7 +120,7 @@ export function parseIndex(text: string): ExportIndex {
  * first.
  */
 export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
-  const { placement: _placement, ...kept } = withOwnHardware(withoutHistory(spec));
+  const { placement: _placement, ...kept } = withPinnedHardwareVersion(withoutOneShotRequests(spec));
   return { ...kept, image, running: false };
 }
 
@@ -142,14 +142,14 @@ export function renameVolumes<T extends { readonly name: string }>(
   return {
     spec: {
       ...spec,
-      devices: { ...spec.devices, ...redirectVolumes(Object.entries(spec.devices ?? {}), names) },
+      devices: { ...spec.devices, ...retargetVolumeDevices(Object.entries(spec.devices ?? {}), names) },
     },
     volumes: volumes.map((one) => ({ ...one, name: nameVolumeCopy(name, one.name) })),
   };
 }
 
 /** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */
-export function fitExpiry(
+export function dropPastExpiry(
   name: string,
   expiry: string | null | undefined,
   nowMs: number,

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { formatAge } from './human-age.ts';
 import { humanizeBytes } from './quantity.ts';
 
-export interface Amount {
+export interface ByteProgress {
   readonly doneBytes: number;
   readonly totalBytes?: number | undefined;
   /** Less may be needed, because only differences are sent, or the data is compressed. */
@@ -16,7 +16,7 @@ const shortestMs = 2_000;
 export function createProgressMeter(
   clock: Pick<Clock, 'monotonicMs'>,
   verb: string,
-): (amount: Amount) => string {
+): (amount: ByteProgress) => string {
   let first: { readonly atMs: number; readonly bytes: number } | undefined;
   return ({ doneBytes, totalBytes = 0, isUpperBound = false }) => {
     const nowMs = clock.monotonicMs();
@@ -37,7 +37,7 @@ export function createProgressMeter(
 }
 
 /** Passes the chunks on, and reports their progress every few seconds. */
-export async function* withReports<T extends Uint8Array>(
+export async function* withProgressReports<T extends Uint8Array>(
   clock: Pick<Clock, 'monotonicMs'>,
   chunks: AsyncIterable<T>,
   { verb, totalBytes }: { readonly verb: string; readonly totalBytes: number },

@@ -1,7 +1,7 @@
 // generated from src/api/marks/marks.yaml; do not edit
-import type { MarkRules } from '../marks/mark-rules.ts';
+import type { MetadataKeyRules } from '../marks/metadata-key-rules.ts';
 
-export const markRules: ReadonlyMap<string, MarkRules> = new Map<string, MarkRules>([
+export const markRules: ReadonlyMap<string, MetadataKeyRules> = new Map<string, MetadataKeyRules>([
   ["muster.dev/acme-directory",{"guard":"writer","copy":"drop","restore":"drop"}],
   ["muster.dev/adopted-from",{"guard":"deleter","copy":"drop","restore":"drop"}],
   ["muster.dev/adoption",{"guard":"deleter","copy":"drop","restore":"drop"}],

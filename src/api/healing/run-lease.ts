@@ -21,7 +21,7 @@ export function findRunLease({ status }: Pick<Instance, 'status'>): RunLease | u
 }
 
 /** Whether the instance's member has not claimed it yet. It is then not running, and can be healed without that member. */
-export function isUnclaimed(instance: Pick<Instance, 'status'>): boolean {
+export function isRunLeaseUnclaimed(instance: Pick<Instance, 'status'>): boolean {
   return findRunLease(instance)?.unclaimed === true;
 }
 
@@ -43,7 +43,7 @@ export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: numbe
  * Whether the instance was restarted from a standby copy after `epoch`. The disk of that epoch may hold writes that
  * exist nowhere else.
  */
-export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
+export function isHealedFromStandbySince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }
 

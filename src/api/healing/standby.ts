@@ -6,14 +6,14 @@ import type { StorageVolume } from '../generated/storage-volume.ts';
 import { findHealing } from './run-lease.ts';
 
 export type Standby = InstanceStatusStandby;
-export type StandbyRound = NonNullable<Standby['copy']>;
+export type StandbySync = NonNullable<Standby['copy']>;
 
-export const freshCondition = 'StandbyFresh';
+export const standbyFreshCondition = 'StandbyFresh';
 
 // Extra time for the copying itself, and for the cluster to notice a failure.
 const allowanceSeconds = 300;
 
-export function nameRound({ at }: StandbyRound): CaptureName {
+export function nameStandbySync({ at }: StandbySync): CaptureName {
   return { purpose: 'standby', id: at.replaceAll(/\D/g, '') };
 }
 
@@ -25,7 +25,7 @@ export interface CopiedDisk extends SnapshotOf {
 /** Returns the disks of a standby copy: the root disk and the volumes. */
 export function listCopiedDisks(
   { metadata: { name, uid = '' }, status }: Instance,
-  round: StandbyRound | undefined,
+  round: StandbySync | undefined,
   pool = status?.standby?.pool ?? '',
 ): readonly CopiedDisk[] {
   const volumes = (round?.volumes ?? []).map((volume) => ({ ...volume, kind: 'StorageVolume' as const }));
@@ -33,14 +33,14 @@ export function listCopiedDisks(
 }
 
 /** Returns the last complete copy, with the member and pool that hold it. */
-export function locateCopy(standby: Standby | undefined): Standby | undefined {
+export function locateStandbyCopy(standby: Standby | undefined): Standby | undefined {
   if (standby === undefined) return undefined;
   const { member, pool } = standby.former ?? standby;
   return { member, pool, copy: standby.copy };
 }
 
 /** Changes when the contents of a disk are replaced. */
-export function readLineage({
+export function readDiskLineage({
   rebuilt,
   restored,
   diskID,
@@ -55,26 +55,26 @@ export function readLineage({
 }
 
 /** Whether the copy holds data that a restore or rebuild has since discarded, on the root disk or one of `volumes`. */
-export function isSuperseded(
-  round: StandbyRound | undefined,
+export function isStandbyCopyObsolete(
+  round: StandbySync | undefined,
   { status }: Instance,
   volumes: readonly StorageVolume[],
 ): boolean {
   if (round === undefined) return false;
   const isRestored = (volume: StorageVolume): boolean =>
     (round.volumes ?? []).some(
-      ({ uid, lineage }) => uid === volume.metadata.uid && lineage !== readLineage(volume.status),
+      ({ uid, lineage }) => uid === volume.metadata.uid && lineage !== readDiskLineage(volume.status),
     );
-  return round.lineage !== readLineage(status) || volumes.some(isRestored);
+  return round.lineage !== readDiskLineage(status) || volumes.some(isRestored);
 }
 
 /** Returns the standby copy that a healing promoted on the instance's member, while that member still lists it as a copy. */
-export function findPromoted(instance: Instance): StandbyRound | undefined {
+export function findPromotedStandbyCopy(instance: Instance): StandbySync | undefined {
   const { member, standby } = instance.status ?? {};
   return findHealing(instance)?.disk === 'Standby' && standby?.member === member ? standby?.copy : undefined;
 }
 
-export function isCopiedIn(round: StandbyRound | undefined, { metadata }: StorageVolume): boolean {
+export function isVolumeInStandbySync(round: StandbySync | undefined, { metadata }: StorageVolume): boolean {
   return round?.volumes?.some(({ uid }) => uid === metadata.uid) === true;
 }
 
@@ -83,7 +83,7 @@ export function findFreshUntilMs({
   spec,
   status: { member, pid, standby } = {},
 }: Instance): number | undefined {
-  if (spec.standby === undefined || standby?.copy === undefined || locateCopy(standby)?.member === member)
+  if (spec.standby === undefined || standby?.copy === undefined || locateStandbyCopy(standby)?.member === member)
     return undefined;
   // The last copy of a shutdown has all the data, however long the hosts stay off.
   if (standby.copy.shutdown !== undefined && pid === undefined) return Infinity;

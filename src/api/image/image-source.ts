@@ -5,17 +5,17 @@ export const permanentFailureNote =
   'this failure is permanent: the image is downloaded again only when its source changes';
 
 /** The member that gets the image from its source; undefined until one is chosen. */
-export function importerOf({ spec: { source }, status }: Image): string | undefined {
+export function importingMemberOf({ spec: { source }, status }: Image): string | undefined {
   return source.member ?? status?.importer;
 }
 
 /** The members that have a complete copy. */
-export function holdersOf({ status }: Image): readonly string[] {
+export function membersWithImage({ status }: Image): readonly string[] {
   return (status?.members ?? []).filter(({ state }) => state === 'Ready').map(({ name }) => name);
 }
 
 /** Returns the image's source as a user would type it. */
-export function nameSource({ spec: { source } }: Pick<Image, 'spec'>): string {
+export function formatImageSource({ spec: { source } }: Pick<Image, 'spec'>): string {
   const { file, url, snapshot, remote = '', alias = '' } = source;
   return file ?? url ?? snapshot ?? `${remote}:${alias}`;
 }

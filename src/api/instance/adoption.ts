@@ -11,7 +11,7 @@ export const adoptionHold = 'adoption';
 export const cloudInitIdAnnotation = 'muster.dev/cloud-init-id';
 
 /** The query of the `fill` subresource, which copies a host directory into a disk. */
-export interface FillOrder {
+export interface DiskFillQuery {
   /** The process whose mount namespace is used, because a daemon may have its own. */
   readonly pid: number;
   /** The host directory to copy. Its query parameter is called `folder`. */
@@ -26,14 +26,14 @@ export interface FillOrder {
  * One line of the `fill` response. The last line has an error, or reports whether the disk shares its data with the source
  * directory instead of holding a copy.
  */
-export type FillProgress =
+export type DiskFillProgress =
   { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
 
 /** The `spec.from` of a container without an image. A VM needs none to start with an empty disk. */
-export const fromNothing = { kind: 'Empty', name: 'none' } as const;
+export const emptyDiskSource = { kind: 'Empty', name: 'none' } as const;
 
 /** Whether the disk is created empty, for an adoption, a Transfer or its user to fill. */
-export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
+export function startsWithEmptyDisk({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
   return from?.kind === 'Adoption' || from?.kind === 'Transfer' || from?.kind === 'Empty';
 }
 

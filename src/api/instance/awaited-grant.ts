@@ -1,4 +1,4 @@
-import type { Conditioned } from '../conditions.ts';
+import type { ObjectWithConditions } from '../conditions.ts';
 import type { KubernetesObject } from '../meta.ts';
 
 /** An annotation on an Operation or a Transfer: its requester will grant host access to the copy once the copy has a UID. */
@@ -9,7 +9,7 @@ const grantWaitMs = 60_000;
 /** Whether the Operation or Transfer must keep waiting for the copy's grant, instead of failing. */
 export function isGrantAwaited(
   job: KubernetesObject,
-  { metadata, status }: Conditioned,
+  { metadata, status }: ObjectWithConditions,
   nowMs: number,
 ): boolean {
   return (
@@ -20,4 +20,4 @@ export function isGrantAwaited(
 }
 
 /** Marks an export, and the instance that is imported from it, whose settings were not accepted where it was exported. */
-export const unacceptedAnnotation = 'muster.dev/unaccepted';
+export const unacceptedSettingsAnnotation = 'muster.dev/unaccepted';

@@ -2,7 +2,7 @@ import { type bootSettings } from '../defaults.ts';
 import type { Instance } from '../generated/instance.ts';
 import { shouldRun } from './should-run.ts';
 
-export type BootOf = (instance: Instance) => ReturnType<typeof bootSettings>;
+export type GetBootSettings = (instance: Instance) => ReturnType<typeof bootSettings>;
 
 /** Caps how long evacuation and healing wait for one instance, because tenants choose the delay. */
 const longestDelayMs = 5 * 60_000;
@@ -18,7 +18,7 @@ export function sortByPriority(
 }
 
 /** Whether `first` has to be started before `second`, and stopped after it. */
-export function bootsBefore(first: Instance, second: Instance, bootOf: BootOf): boolean {
+export function bootsBefore(first: Instance, second: Instance, bootOf: GetBootSettings): boolean {
   return (
     first.metadata.namespace === second.metadata.namespace &&
     shouldRun(first) &&
@@ -28,7 +28,7 @@ export function bootsBefore(first: Instance, second: Instance, bootOf: BootOf): 
 }
 
 /** Whether less than `boot.delaySeconds` has passed since the instance started. */
-export function isDelaying(instance: Instance, bootOf: BootOf, nowMs: number): boolean {
+export function isWithinBootDelay(instance: Instance, bootOf: GetBootSettings, nowMs: number): boolean {
   const { startedAt } = instance.status ?? {};
   if (startedAt === undefined) return false;
   return (

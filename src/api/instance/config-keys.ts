@@ -18,14 +18,14 @@ export function findConfigProblems(
 ): readonly string[] {
   return Object.keys(config)
     .toSorted()
-    .flatMap((key) => explainConfig([key, config[key]], prefixes) ?? []);
+    .flatMap((key) => findConfigEntryProblem([key, config[key]], prefixes) ?? []);
 }
 
 /**
  * Returns why the entry is unsupported or invalid, or undefined. For an LXD key that became a field, the message names the
  * field.
  */
-export function explainConfig(
+export function findConfigEntryProblem(
   [key, value]: readonly [key: string, value: unknown],
   prefixes: readonly string[],
 ): string | undefined {

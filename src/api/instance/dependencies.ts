@@ -1,6 +1,6 @@
 import type { Instance } from '../generated/instance.ts';
 import { keyInNamespaceOf, keyOf } from '../resource.ts';
-import type { BootOf } from './boot-sequence.ts';
+import type { GetBootSettings } from './boot-sequence.ts';
 import { findOwningSet } from './instance-set.ts';
 import { hasExited } from './should-run.ts';
 
@@ -26,7 +26,7 @@ export function indexDependencies(all: readonly Instance[]): FindDependency {
  * Lowers an instance's boot priority to below those of its dependencies. Whatever starts, stops, moves or heals instances
  * by priority then follows `spec.boot.after`, and the two orders cannot contradict each other.
  */
-export function afterDependencies(bootOf: BootOf, find: FindDependency): BootOf {
+export function withDependencyBootPriority(bootOf: GetBootSettings, find: FindDependency): GetBootSettings {
   const rank = (instance: Instance, known: Map<Instance, number>): number => {
     const found = known.get(instance);
     if (found !== undefined) return found;

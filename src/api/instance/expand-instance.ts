@@ -15,9 +15,9 @@ import type {
   InstanceSnapshots,
 } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
-import { mixInputLists, seedFields, type InputFields } from './inputs.ts';
+import { mergeInputLists, cloudInitSeedFields, type InputFields } from './inputs.ts';
 import { readKeptHwaddrs } from './kept-hwaddrs.ts';
-import { machineDefaults } from './machines.ts';
+import { vmDefaults } from './machines.ts';
 import { withoutContainerSettings } from './container-settings.ts';
 
 /** An instance's settings with its profiles applied. */
@@ -57,11 +57,11 @@ export function expandInstance(
   const missing = instanceProfiles(instance.spec).filter((name) => getProfile(name) === undefined);
   return missing.length > 0
     ? { kind: 'missing', profiles: missing }
-    : { kind: 'expanded', instance: expandPresent(instance, getProfile) };
+    : { kind: 'expanded', instance: expandWithExistingProfiles(instance, getProfile) };
 }
 
 /** Skips missing profiles, because an instance still reserves resources and refers to objects while one is missing. */
-export function expandPresent(
+export function expandWithExistingProfiles(
   { metadata, spec }: Partial<Pick<Instance, 'metadata'>> & Pick<Instance, 'spec'>,
   getProfile: (name: string) => Profile | undefined,
 ): ExpandedInstance {
@@ -75,14 +75,14 @@ export function expandPresent(
     if (device?.nic !== undefined) devices.set(name, { ...device, nic: { hwaddr, ...device.nic } });
   }
   const usual = isMachine
-    ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
+    ? { cpus: vmDefaults.cpus, memory: `${vmDefaults.memoryBytes}` }
     : undefined;
   const migration = mix(layers.map((layer) => layer.migration));
   return {
     resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),
     boot: mix(layers.map((layer) => layer.boot)),
     cloudInit: mixCloudInit(layers.flatMap((layer) => layer.cloudInit ?? [])),
-    ...mixInputLists(layers),
+    ...mergeInputLists(layers),
     readiness: mix(layers.map((layer) => layer.readiness)),
     security: mix(layers.map((layer) => layer.security)),
     ...mixOptional(layers),
@@ -96,7 +96,7 @@ export function expandPresent(
 /** For each seed file, the last layer with a literal or a `From` reference wins. The SSH keys of all layers are combined. */
 function mixCloudInit(layers: readonly InstanceCloudInit[]): InstanceCloudInit {
   const sshKeys = layers.flatMap((layer) => layer.sshKeys ?? []);
-  const files = seedFields.map(([field]) => {
+  const files = cloudInitSeedFields.map(([field]) => {
     const from = `${field}From` as const;
     const last = layers.findLast((layer) => (layer[field] ?? layer[from]) !== undefined);
     return { [field]: last?.[field], [from]: last?.[from] };

@@ -1,5 +1,5 @@
 import type { Instance, InstanceStatus } from '../generated/instance.ts';
-import { readStay } from '../placement/evacuation.ts';
+import { readEvacuationRecord } from '../placement/evacuation.ts';
 
 /**
  * An annotation that names one run of an Instance to kill without a graceful shutdown. Later runs ignore it, so it can stay.
@@ -7,16 +7,16 @@ import { readStay } from '../placement/evacuation.ts';
 export const forceStopAnnotation = 'muster.dev/force-stop';
 
 export function forceStopAnnotations(status: InstanceStatus | undefined): Record<string, string> {
-  return { [forceStopAnnotation]: nameRun(status) };
+  return { [forceStopAnnotation]: instanceRunId(status) };
 }
 
 /** Whether the instance is killed without a graceful shutdown when it has to stop. */
 export function isStopForced({ metadata, status }: Instance): boolean {
-  if (readStay({ status }).hold === 'Kill') return true;
-  return status?.pid !== undefined && metadata.annotations?.[forceStopAnnotation] === nameRun(status);
+  if (readEvacuationRecord({ status }).hold === 'Kill') return true;
+  return status?.pid !== undefined && metadata.annotations?.[forceStopAnnotation] === instanceRunId(status);
 }
 
 /** Identifies one run of an instance, from a start to the next stop. */
-export function nameRun({ pid = 0, startedAt = '' }: InstanceStatus = {}): string {
+export function instanceRunId({ pid = 0, startedAt = '' }: InstanceStatus = {}): string {
   return `${pid}@${startedAt}`;
 }

@@ -41,7 +41,7 @@ export function isGrantFor(
   }: Pick<NetworkGrant, 'instanceUID'> & { readonly instances?: readonly string[] | undefined },
   instance: Grantee,
 ): boolean {
-  return namesInstance(instances, instance) && (instanceUID ?? instance.uid) === instance.uid;
+  return entriesMatchInstance(instances, instance) && (instanceUID ?? instance.uid) === instance.uid;
 }
 
 /** Returns the instance's grants. They are in the Cluster, because tenants can edit their own instances and profiles. */
@@ -75,7 +75,7 @@ export function allowsPrivileged(cluster: Cluster | undefined, namespace = 'defa
   );
 }
 
-export function namesInstance(
+export function entriesMatchInstance(
   entries: readonly string[],
   { namespace = 'default', name }: ObjectName,
 ): boolean {
@@ -121,7 +121,7 @@ function fits(granted: string, asked: string | undefined): boolean {
 }
 
 /** A host resource that is asked for and not granted. */
-export interface Denial {
+export interface HostAccessDenial {
   /** The resource as messages describe it, such as "the path /srv". */
   readonly what: string;
   /** The field of a grant that allows it. */
@@ -135,14 +135,14 @@ type RequestedSettings = Pick<
   'devices' | 'isMachine' | 'linux' | 'raw' | 'resources' | 'security'
 >;
 
-function deny(isDenied: boolean, what: string, field: Denial['field'], entry?: string): readonly Denial[] {
+function deny(isDenied: boolean, what: string, field: HostAccessDenial['field'], entry?: string): readonly HostAccessDenial[] {
   return isDenied ? [{ what, field, ...(entry !== undefined && { entry }) }] : [];
 }
 
 function listDeniedHardware(
   { type, gpu = {}, usb = {} }: InstanceDevice,
   access: HostAccess,
-): readonly Denial[] {
+): readonly HostAccessDenial[] {
   if (type === 'gpu')
     return deny(
       !grantsGpu(access, gpu.pci),
@@ -163,7 +163,7 @@ function listDeniedHardware(
 function listDeniedNode(
   { source, dataset }: NonNullable<InstanceDevice['unixDevice']>,
   { nodes, datasets }: HostAccess,
-): readonly Denial[] {
+): readonly HostAccessDenial[] {
   const isOutside = (name: string): boolean =>
     !datasets.some((granted) => `${name}/`.startsWith(`${granted}/`));
   return [
@@ -175,7 +175,7 @@ function listDeniedNode(
 function listDeniedDevice(
   { disk, pci, proxy, unixDevice }: InstanceDevice,
   access: HostAccess,
-): readonly Denial[] {
+): readonly HostAccessDenial[] {
   const source = disk?.source ?? '';
   const isDeniedPath = source.startsWith('/') && findGrantedPath(access, source) === undefined;
   return [
@@ -191,13 +191,13 @@ function listDeniedDevice(
 function listDeniedAddress(
   { bind, connect, listen }: InstanceDeviceProxy,
   { addresses }: HostAccess,
-): readonly Denial[] {
+): readonly HostAccessDenial[] {
   const address = bind === 'instance' ? connect : listen;
   const isGranted = addresses.some((granted) => coversAddress(granted, address));
   return deny(!isGranted, `the address ${address}`, 'addresses', address);
 }
 
-function listDeniedKernel({ linux, raw = {} }: RequestedSettings, access: HostAccess): readonly Denial[] {
+function listDeniedKernel({ linux, raw = {} }: RequestedSettings, access: HostAccess): readonly HostAccessDenial[] {
   // modprobe treats dashes and underscores as equivalent.
   const modules = access.kernelModules.map((name) => name.replaceAll('-', '_'));
   const grantsModule = (name: string): boolean => modules.some((one) => fits(one, name.replaceAll('-', '_')));
@@ -213,7 +213,7 @@ function listDeniedKernel({ linux, raw = {} }: RequestedSettings, access: HostAc
   ];
 }
 
-function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): readonly Denial[] {
+function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): readonly HostAccessDenial[] {
   const field = `${type}s` as const;
   const isGranted = access[field]
     .map(parseIdSpan)
@@ -223,7 +223,7 @@ function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): read
 }
 
 /** Returns the host resources that an instance requests but was not granted. */
-export function listDenied(asked: RequestedSettings, access: HostAccess): readonly Denial[] {
+export function listDeniedHostAccess(asked: RequestedSettings, access: HostAccess): readonly HostAccessDenial[] {
   const { devices, isMachine = false, resources, security } = asked;
   // A VM's TPM is not a host resource, so it needs no grant.
   const granted = { ...access, tpm: access.tpm || isMachine };
@@ -237,8 +237,8 @@ export function listDenied(asked: RequestedSettings, access: HostAccess): readon
   ];
 }
 
-export function describeDenied(
-  denied: readonly Denial[],
+export function describeDeniedHostAccess(
+  denied: readonly HostAccessDenial[],
   { namespace = 'default', name }: ObjectName,
 ): string {
   const who = `${namespace}/${name}`;

@@ -2,19 +2,19 @@ import { apiError } from '../api-error.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 
 /** The `spec.hold` of an instance whose disk a client is writing with `files?rsync=receive`. */
-export const incomingHold = 'incoming';
+export const incomingRsyncHold = 'incoming';
 
 /** An annotation on a Snapshot that was copied from another server: the time at which the original was taken. */
 export const takenAtAnnotation = 'muster.dev/taken-at';
 
 /** Returns the time of a snapshot that has just been taken. An annotation that is not a past time is ignored. */
-export function readTakenMs({ metadata }: Snapshot, nowMs: number): number {
+export function readSnapshotTimeMs({ metadata }: Snapshot, nowMs: number): number {
   const givenMs = Date.parse(metadata.annotations?.[takenAtAnnotation] ?? '');
   return givenMs > 0 && givenMs < nowMs ? givenMs : nowMs;
 }
 
 /** The sender stores the container's IDs from `inside` on as those from `stored` on. */
-export interface StoredIds {
+export interface IdShiftRange {
   readonly inside: number;
   readonly stored: number;
   readonly count: number;
@@ -23,20 +23,20 @@ export interface StoredIds {
 /** What both ends of an rsync session must agree on. Without ranges, the stream has the IDs that the container sees. */
 export interface RsyncOptions {
   readonly hardLinks: boolean;
-  readonly uids?: readonly StoredIds[] | undefined;
-  readonly gids?: readonly StoredIds[] | undefined;
+  readonly uids?: readonly IdShiftRange[] | undefined;
+  readonly gids?: readonly IdShiftRange[] | undefined;
 }
 
 const maxRanges = 64;
 
 export function formatRsyncQuery({ hardLinks, uids = [], gids = [] }: RsyncOptions): Record<string, string> {
-  const format = (ranges: readonly StoredIds[]): string =>
+  const format = (ranges: readonly IdShiftRange[]): string =>
     ranges.map(({ inside, stored, count }) => `${inside}:${stored}:${count}`).join();
   return { stdin: 'true', hardLinks: `${hardLinks}`, uids: format(uids), gids: format(gids) };
 }
 
 export function readRsyncQuery(query: URLSearchParams): RsyncOptions {
-  const read = (name: string): readonly StoredIds[] | undefined => {
+  const read = (name: string): readonly IdShiftRange[] | undefined => {
     const texts = (query.get(name) || undefined)?.split(',');
     const ranges = texts?.map((text) => {
       const [inside = 0, stored = 0, count = 0] = /^\d{1,10}:\d{1,10}:\d{1,10}$/.test(text)
@@ -44,7 +44,7 @@ export function readRsyncQuery(query: URLSearchParams): RsyncOptions {
         : [];
       return { inside, stored, count };
     });
-    const isValid = ({ stored, count }: StoredIds): boolean => count > 0 && stored + count < 2 ** 32;
+    const isValid = ({ stored, count }: IdShiftRange): boolean => count > 0 && stored + count < 2 ** 32;
     if (ranges === undefined) return undefined;
     if (ranges.length <= maxRanges && ranges.every(isValid) && ranges.some(({ inside }) => inside === 0))
       return ranges.toSorted((a, b) => a.inside - b.inside);

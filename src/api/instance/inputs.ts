@@ -6,7 +6,7 @@ import type { Profile } from '../generated/profile.ts';
 export type InputFields = Pick<InstanceSpec, 'cloudInit' | 'env' | 'envFrom' | 'files'>;
 
 /** A Secret or ConfigMap in the instance's namespace, or one key of it. */
-export interface Reference {
+export interface SecretOrConfigMapRef {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
   readonly key?: string;
@@ -16,7 +16,7 @@ export interface Reference {
 export const pluralOfSource = { ConfigMap: 'configmaps', Secret: 'secrets' } as const;
 
 /** The fields of `cloudInit` that also have a reference variant ending in `From`, each with its file name in the seed. */
-export const seedFields = [
+export const cloudInitSeedFields = [
   ['userData', 'user-data'],
   ['vendorData', 'vendor-data'],
   ['networkConfig', 'network-config'],
@@ -30,7 +30,7 @@ export function isInputProblem(reason: string): boolean {
 /** Returns the Secret or ConfigMap that a source refers to. The schema requires exactly one of its four reference fields. */
 export function readReference(
   from: InstanceEnvValueFrom & Pick<InstanceFile, 'configMapRef' | 'secretRef'>,
-): Reference {
+): SecretOrConfigMapRef {
   if (from.secretKeyRef !== undefined) {
     const { name, key, optional } = from.secretKeyRef;
     return { kind: 'Secret', name, key, optional };
@@ -49,10 +49,10 @@ export function listReferences({
   env = [],
   envFrom = [],
   files = [],
-}: InputFields): Reference[] {
+}: InputFields): SecretOrConfigMapRef[] {
   const ofKeys = [
     ...[...env, ...(cloudInit.sshKeys ?? [])].map(({ valueFrom }) => valueFrom),
-    ...seedFields.map(([field]) => cloudInit[`${field}From`]),
+    ...cloudInitSeedFields.map(([field]) => cloudInit[`${field}From`]),
   ].filter((from) => from !== undefined);
   return [
     ...[...ofKeys, ...envFrom].map(readReference),
@@ -66,14 +66,14 @@ export function listReferences({
 export function listReferencesWithProfiles(
   spec: InputFields & Pick<InstanceSpec, 'profiles'>,
   getProfile: (name: string) => Profile | undefined,
-): Reference[] {
+): SecretOrConfigMapRef[] {
   return [...instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []), spec].flatMap(
     listReferences,
   );
 }
 
 /** Merges the lists of profiles and their instance. An empty list is absent. */
-export function mixInputLists(layers: readonly InputFields[]): Omit<InputFields, 'cloudInit'> {
+export function mergeInputLists(layers: readonly InputFields[]): Omit<InputFields, 'cloudInit'> {
   const env = new Map<string, InstanceEnv>();
   for (const entry of layers.flatMap((layer) => layer.env ?? [])) {
     // An override keeps the position of the entry that it replaces, so that later entries can refer to it. An override that

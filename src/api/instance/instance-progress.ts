@@ -2,11 +2,11 @@ import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import { shutdownReason } from '../cluster/shutdown.ts';
-import { heldReason } from '../link/replica.ts';
+import { heldStoppedReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
 import { readyCondition } from '../report-condition.ts';
-import { hasEnded, isAutostartIgnored, isExitIgnored, shouldRun } from './should-run.ts';
+import { hasEphemeralInstanceEnded, isAutostartOverridden, isExitStatusOverridden, shouldRun } from './should-run.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';
@@ -45,13 +45,13 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
 /**
  * Classifies whether a requested start or stop has happened. Other problems existed before it, and are returned in `lacks`.
  */
-export function evaluateRunning(instance: Instance, running: boolean): Progress {
+export function evaluateStartStopProgress(instance: Instance, running: boolean): Progress {
   // A start or stop that overrules `status.autostart` or `status.exit` may change neither the spec nor the generation.
-  if ((isAutostartIgnored(instance) || isExitIgnored(instance)) && instance.status?.state !== 'Unknown')
+  if ((isAutostartOverridden(instance) || isExitStatusOverridden(instance)) && instance.status?.state !== 'Unknown')
     return wait({ message: `waiting for member ${instance.status?.member ?? ''}` });
-  if (hasEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });
+  if (hasEphemeralInstanceEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });
   const said = findCurrent(instance, 'Running');
-  if (running && said !== undefined && [evacuatedReason, heldReason, shutdownReason].includes(said.reason))
+  if (running && said !== undefined && [evacuatedReason, heldStoppedReason, shutdownReason].includes(said.reason))
     return wait(said, true);
   const progress = classifyProgress(instance);
   const isReverted = running ? instance.spec.running === false && !shouldRun(instance) : shouldRun(instance);
@@ -64,7 +64,7 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
 }
 
 /** Classifies whether a change has taken effect, or is known to be waiting for a restart or a fix by the user. */
-export function evaluateChange(instance: Instance): Progress {
+export function evaluateChangeProgress(instance: Instance): Progress {
   const refusal = findCurrent(instance, 'Resolved');
   if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };
   const ready = findCurrent(instance, readyCondition);
@@ -74,12 +74,12 @@ export function evaluateChange(instance: Instance): Progress {
   if (progress.kind === 'waiting') {
     return progress.isStalled ? { kind: 'done', lacks: progress.message } : progress;
   }
-  const lacks = findDeferred(instance);
+  const lacks = findDeferredChangeMessage(instance);
   return lacks === undefined ? progress : { kind: 'done', lacks };
 }
 
 /** Returns the message about a change that needs a restart or a move. */
-export function findDeferred({ status }: Instance): string | undefined {
+export function findDeferredChangeMessage({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
   return ['MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
@@ -88,12 +88,12 @@ export function findDeferred({ status }: Instance): string | undefined {
  * Returns why the current spec was rejected. The member then keeps the previous settings, but may not start the instance
  * again.
  */
-export function findUnresolved(instance: Instance): string | undefined {
+export function findSpecRejection(instance: Instance): string | undefined {
   const said = findCurrent(instance, 'Resolved');
   return said?.status === 'False' ? said.message : undefined;
 }
 
-export function evaluateFrozen(instance: Instance): Progress {
+export function evaluateFreezeProgress(instance: Instance): Progress {
   const said = findCurrent(instance, 'Running');
   return said?.status === 'True' && said.reason === 'Frozen' ? { kind: 'done' } : classifyProgress(instance);
 }
@@ -109,7 +109,7 @@ export function evaluateStopBegun(instance: Instance): Progress {
 }
 
 /** Why no member can take the instance. Unlike a pool or network that was just created, this does not resolve by itself. */
-export function findUnplaced({ status }: Instance): string | undefined {
+export function findPlacementFailure({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Placed') ?? {};
   const reasons = ['MembersNotReported', 'MemberUnavailable', 'NameTaken', 'NoSuitableMember'];
   return status?.member === undefined && reasons.includes(reason) ? message : undefined;
@@ -127,7 +127,7 @@ function hasStopped(instance: Instance): boolean {
   // An unplaced instance counts as stopped once the controller has observed this generation: placement will not start it.
   if (status?.member === undefined) return status?.observedGeneration === metadata.generation;
   const said = findCurrent(instance, 'Running');
-  return said?.status === 'False' && ['Stopped', heldReason].includes(said.reason);
+  return said?.status === 'False' && ['Stopped', heldStoppedReason].includes(said.reason);
 }
 
 /** `Ready` reports failures of the removal, and `Deleted` its progress. */

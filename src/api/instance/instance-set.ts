@@ -69,7 +69,7 @@ function withClaims(set: InstanceSet, spec: InstanceSpec, replica: string): Inst
 }
 
 /** Returns the set with the template that has this hash, or undefined if the set's history has no such template. */
-export function atRevision(set: InstanceSet, hash: string | undefined): InstanceSet | undefined {
+export function withTemplateRevision(set: InstanceSet, hash: string | undefined): InstanceSet | undefined {
   const found = set.status?.revisions?.find((revision) => revision.hash === hash);
   if (found === undefined) return hash === hashTemplate(set) ? set : undefined;
   const template = found.template as unknown as InstanceSet['spec']['template']; // it is a stored copy of spec.template
@@ -104,7 +104,7 @@ export function keepTemplateHashes(set: InstanceSet, renamed: InstanceSet): Inst
 }
 
 /** Returns the annotation with which the set's template is a new version, although it only differs by a former name. */
-export function separateVersion(set: InstanceSet): string {
+export function buildNewRevisionAnnotation(set: InstanceSet): string {
   const version = sha256Hex(JSON.stringify(set.metadata)).slice(0, 10);
   return [[digestTemplate(set.spec.template), version], ...listHashPairs(set)]
     .map((pair) => pair.join('='))
@@ -151,7 +151,7 @@ export function findOwningSet({ metadata }: Instance): OwnerReference | undefine
  * An orphaning deletion and a restore leave such instances. Unlike a StatefulSet, a set does not adopt an instance that
  * it would delete at once, because an adoption follows no write by a user, who would therefore get no Warning.
  */
-export function asAdopted(set: InstanceSet, orphan: Instance): Instance | undefined {
+export function asAdoptedReplica(set: InstanceSet, orphan: Instance): Instance | undefined {
   const { name, labels, ownerReferences = [], deletionTimestamp } = orphan.metadata;
   if (labels?.[instanceSetLabel] !== set.metadata.name || deletionTimestamp !== undefined) return undefined;
   if (!hasReplica(set, name) || ownerReferences.some(({ controller }) => controller === true))

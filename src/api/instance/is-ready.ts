@@ -1,8 +1,8 @@
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
-import { isHeld } from '../placement/evacuation.ts';
+import { mustStayStopped } from '../placement/evacuation.ts';
 import { readyCondition, servingCondition } from '../report-condition.ts';
-import { findClaim } from './claim.ts';
+import { findDisruptionClaim } from './claim.ts';
 
 /** Whether the instance is Ready for its current spec, and nothing is disrupting it. */
 export function isReady(instance: Instance): boolean {
@@ -17,7 +17,7 @@ export function isServing({ metadata, status }: Instance): boolean {
 }
 
 /** Whether the instance is serving and no disruption is about to stop it, so that budgets and rollouts can count on it. */
-export function keepsServing(instance: Instance): boolean {
+export function isServingUndisrupted(instance: Instance): boolean {
   return findCondition(instance.status, servingCondition) === undefined
     ? isReady(instance)
     : isServing(instance) && isUndisturbed(instance);
@@ -26,5 +26,5 @@ export function keepsServing(instance: Instance): boolean {
 function isUndisturbed(instance: Instance): boolean {
   const { metadata, status } = instance;
   const isCurrent = status?.observedGeneration === metadata.generation;
-  return isCurrent && !isHeld(instance) && findClaim(instance) === undefined;
+  return isCurrent && !mustStayStopped(instance) && findDisruptionClaim(instance) === undefined;
 }

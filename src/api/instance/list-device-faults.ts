@@ -1,7 +1,7 @@
 import type { InstanceDevice } from '../generated/instance.ts';
 import { isWithin, normalizePath } from './device-paths.ts';
-import { parseNatEnds } from './proxy-address.ts';
-import { findStandardNode } from './standard-nodes.ts';
+import { parseNatEndpoints } from './proxy-address.ts';
+import { findStandardDeviceNode } from './standard-nodes.ts';
 
 export interface DeviceFault {
   /** The invalid field's path, relative to `devices`. */
@@ -58,7 +58,7 @@ function listSourceFaults({ disk }: InstanceDevice, isMachine: boolean): readonl
   const source = normalizePath(disk?.source ?? '');
   const isOrdinary = ordinaryInDev.some((path) => isWithin(source, path)) || linkDirectories.test(source);
   if (!isWithin(source, '/dev') || isOrdinary) return [];
-  if (!isMachine && findStandardNode(source) !== undefined) return [];
+  if (!isMachine && findStandardDeviceNode(source) !== undefined) return [];
   const remedy = isMachine
     ? 'use the type unix-block for a block device (unix-char is only for containers)'
     : 'use the type unix-char or unix-block for each node, or gpu or usb';
@@ -84,7 +84,7 @@ function listPathFaults({ disk, tpm, unixDevice }: InstanceDevice): readonly Dev
 
 function listNatFaults({ proxy }: InstanceDevice): readonly DeviceFault[] {
   if (proxy?.nat !== true) return [];
-  const ends = parseNatEnds(proxy);
+  const ends = parseNatEndpoints(proxy);
   return 'problem' in ends ? [{ field: 'proxy.nat', ...ends }] : [];
 }
 

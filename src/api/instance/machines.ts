@@ -7,8 +7,8 @@ import type {
 import { listContainerSettings } from './container-settings.ts';
 
 /** A container without limits can use all of its member's resources, but a VM needs fixed sizes. */
-export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
-export const maxMachineNics = 8;
+export const vmDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
+export const maxVmNics = 8;
 export const maxSataDrives = 4;
 export const newestHardwareVersion = 2;
 /** The UEFI variables, with Microsoft's certificates, that a VM with Secure Boot starts from. */
@@ -16,12 +16,12 @@ export const secureBootTemplate = '/usr/share/OVMF/OVMF_VARS_4M.ms.fd';
 const maxCpus = 255;
 
 /** Pins the hardware version of a VM that is recreated from an export or a backup. It would otherwise get the newest one. */
-export function withOwnHardware(spec: InstanceSpec): InstanceSpec {
+export function withPinnedHardwareVersion(spec: InstanceSpec): InstanceSpec {
   return spec.type === 'virtual-machine' ? { ...spec, hardwareVersion: spec.hardwareVersion ?? 1 } : spec;
 }
 
 /** `os` is the property of an image, such as "Windows 11". */
-export function namesWindows(os = ''): boolean {
+export function isWindowsOs(os = ''): boolean {
   return /windows/i.test(os);
 }
 
@@ -32,7 +32,7 @@ interface RequestedSettings extends Pick<InstanceSpec, 'boot' | 'linux' | 'migra
 }
 
 /** Returns the requested settings and devices that a VM does not support. */
-export function findUnservedForMachine(asked: RequestedSettings): readonly string[] {
+export function findUnsupportedVmSettings(asked: RequestedSettings): readonly string[] {
   const { devices, migration, resources } = asked;
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
@@ -56,20 +56,20 @@ export function findUnservedForMachine(asked: RequestedSettings): readonly strin
       .filter(([, { nic }]) => nic?.hostName !== undefined)
       .map(([name]) => `the hostName of "${name}"`),
     ...((resources.cpus ?? 0) > maxCpus ? [`more than ${maxCpus} CPUs`] : []),
-    ...(countOf('nic') > maxMachineNics ? [`more than ${maxMachineNics} NICs`] : []),
+    ...(countOf('nic') > maxVmNics ? [`more than ${maxVmNics} NICs`] : []),
     ...(countOf('tpm') > 1 ? ['more than one TPM'] : []),
   ];
 }
 
 /** Describes the requested features that the instance's type does not support, or returns undefined if there are none. */
-export function describeUnserved(
+export function describeUnsupportedSettings(
   asked: RequestedSettings & { readonly isMachine?: true },
 ): string | undefined {
   if (!asked.isMachine) {
     const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
     return card && `not supported for a container: the pci device "${card[0]}"`;
   }
-  const unserved = findUnservedForMachine(asked);
+  const unserved = findUnsupportedVmSettings(asked);
   return unserved.length === 0 ? undefined : `not supported for a virtual machine: ${unserved.join(', ')}`;
 }
 

@@ -22,7 +22,7 @@ export function coversAddress(granted: string, asked: string): boolean {
 }
 
 /** Returns the ends of a proxy with `nat`, or why no host can translate between them. */
-export function parseNatEnds({
+export function parseNatEndpoints({
   listen,
   connect,
 }: Readonly<Record<'connect' | 'listen', string>>):

@@ -16,31 +16,31 @@ type Known = Pick<Instance, 'metadata' | 'spec' | 'status'>;
 /** Whether the instance should run: by its spec, unless `boot.autostart` or `boot.restartPolicy` decided otherwise, or it is ephemeral and has ended. */
 export function shouldRun(instance: Known): boolean {
   const { spec, status } = instance;
-  if (hasEnded(instance) || hasExited(instance)) return false;
-  const running = isAutostartIgnored(instance) ? undefined : status?.autostart?.running;
+  if (hasEphemeralInstanceEnded(instance) || hasExited(instance)) return false;
+  const running = isAutostartOverridden(instance) ? undefined : status?.autostart?.running;
   return wantsRunning({ ...spec, running: running ?? spec.running });
 }
 
 /** Whether a start or stop has overruled `status.autostart`, which its member has yet to remove. */
-export function isAutostartIgnored({ metadata, status }: Pick<Known, 'metadata' | 'status'>): boolean {
+export function isAutostartOverridden({ metadata, status }: Pick<Known, 'metadata' | 'status'>): boolean {
   return (
     status?.autostart !== undefined && metadata.annotations?.[autostartAnnotation] === status.autostart.bootID
   );
 }
 
 /** Whether an ephemeral instance has stopped, and is about to be deleted. */
-export function hasEnded({ spec, status }: Pick<Known, 'spec' | 'status'>): boolean {
+export function hasEphemeralInstanceEnded({ spec, status }: Pick<Known, 'spec' | 'status'>): boolean {
   return spec.ephemeral === true && status?.ephemeral === 'Ended';
 }
 
 /** Whether the instance has exited, and `boot.restartPolicy` keeps it stopped. */
 export function hasExited(instance: Pick<Known, 'metadata' | 'status'>): boolean {
   const exit = instance.status?.exit;
-  return exit !== undefined && exit.released !== true && !isExitIgnored(instance);
+  return exit !== undefined && exit.released !== true && !isExitStatusOverridden(instance);
 }
 
 /** Whether a start or stop has overruled `status.exit`, which its member has yet to release. */
-export function isExitIgnored({ metadata, status }: Pick<Known, 'metadata' | 'status'>): boolean {
+export function isExitStatusOverridden({ metadata, status }: Pick<Known, 'metadata' | 'status'>): boolean {
   const exit = status?.exit;
   return exit !== undefined && exit.released !== true && metadata.annotations?.[exitAnnotation] === exit.id;
 }

@@ -12,7 +12,7 @@ const standardNodes: ReadonlyMap<string, { readonly major: number; readonly mino
 ]);
 
 /** Returns the device numbers if the host path is a node that every container has, and that a disk may therefore name. */
-export function findStandardNode(
+export function findStandardDeviceNode(
   path: string,
 ): { readonly major: number; readonly minor: number } | undefined {
   return standardNodes.get(normalizePath(path));

@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { isJsonObject } from '../../base/json-object.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
 import type { Instance } from '../generated/instance.ts';
-import { seedFields } from './inputs.ts';
-import { atRevision, buildReplica, readTemplateHash } from './instance-set.ts';
+import { cloudInitSeedFields } from './inputs.ts';
+import { withTemplateRevision, buildReplica, readTemplateHash } from './instance-set.ts';
 
-const referenceFields: ReadonlySet<string> = new Set(seedFields.map(([field]) => `${field}From`));
+const referenceFields: ReadonlySet<string> = new Set(cloudInitSeedFields.map(([field]) => `${field}From`));
 
 /**
  * Applies to a replica what differs between its template and that of `set`. What was set on the replica itself, such as
@@ -13,7 +13,7 @@ const referenceFields: ReadonlySet<string> = new Set(seedFields.map(([field]) =>
  */
 export function updateReplica(set: InstanceSet, replica: Instance): Instance {
   const { name, labels } = replica.metadata;
-  const formerSet = atRevision(set, readTemplateHash(replica));
+  const formerSet = withTemplateRevision(set, readTemplateHash(replica));
   const former = formerSet && buildReplica(formerSet, name);
   const next = buildReplica(set, name);
   return {

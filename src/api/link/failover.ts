@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../meta.ts';
 import { readReplicaState } from './replica.ts';
 
 /** An annotation on a Namespace in leader mode: the ClusterLink of the one cluster that may take it over automatically. */
-export const heirAnnotation = 'muster.dev/replica-heir';
+export const failoverTargetAnnotation = 'muster.dev/replica-heir';
 
 /** The condition of a ClusterLink that has `spec.failover`. */
 export const failoverCondition = 'FailoverArmed';
@@ -15,7 +15,7 @@ export const fencingReason = 'Fencing';
  * The endpoint at which a member of the primary cluster asks its failover target, over the link, which instances it may
  * start. The response is an `FailoverScope`: the namespaces whose instances may be started, and on which members.
  */
-export const startsPath = '/muster/v1/link/starts';
+export const startPermissionPath = '/muster/v1/link/starts';
 
 /** Namespaces, and all the members that may run their instances. */
 export type FailoverScope = NonNullable<NonNullable<ClusterLink['status']>['estate']>;
@@ -28,7 +28,7 @@ export function findFailoverTarget(
   namespace: Pick<KubernetesObject, 'metadata'> | undefined,
 ): string | undefined {
   const isLeader = readReplicaState(namespace).mode === 'leader';
-  return isLeader ? namespace?.metadata.annotations?.[heirAnnotation] : undefined;
+  return isLeader ? namespace?.metadata.annotations?.[failoverTargetAnnotation] : undefined;
 }
 
 export function isStandbyOf(

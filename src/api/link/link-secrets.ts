@@ -4,7 +4,7 @@ import { decodeSecretText, encodeSecretText } from '../formats/secret-text.ts';
 import type { ClusterLink } from '../generated/cluster-link.ts';
 import { clusterLinks } from '../generated/resources.ts';
 import { systemNamespace } from '../names.ts';
-import { linkTokenPlace } from './link.ts';
+import { linkTokenSecretName } from './link.ts';
 
 /** A link's own key and the peer that it trusts. Stored in a Secret, so that permission to write the link's status cannot install a key. */
 export interface LinkRecord {
@@ -16,7 +16,7 @@ export interface LinkRecord {
   readonly secret?: string | undefined;
   readonly peer?: LinkPeer;
   /** Set for a public link once its fingerprint is confirmed. */
-  readonly site?: PublicSite;
+  readonly site?: PublicSiteTrust;
 }
 
 export interface LinkPeer {
@@ -27,7 +27,7 @@ export interface LinkPeer {
   readonly addresses: readonly string[];
 }
 
-export interface PublicSite {
+export interface PublicSiteTrust {
   /** The fingerprint that the user confirmed. */
   readonly confirmed: string;
   /** PEM of the CAs that the site currently trusts. */
@@ -38,12 +38,12 @@ export interface PublicSite {
 
 const recordKey = 'link.json';
 
-export function linkRecordPlace(linkName: string): { readonly namespace: string; readonly name: string } {
+export function linkRecordSecretName(linkName: string): { readonly namespace: string; readonly name: string } {
   return { namespace: systemNamespace, name: `link-key-${linkName}` };
 }
 
 export function buildLinkRecordSecret(link: ClusterLink, record: LinkRecord): Secret {
-  return buildOwned(link, linkRecordPlace(link.metadata.name), {
+  return buildOwned(link, linkRecordSecretName(link.metadata.name), {
     [recordKey]: encodeSecretText(JSON.stringify(record)),
   });
 }
@@ -55,7 +55,7 @@ export function readLinkRecord(link: ClusterLink, secret: Secret | undefined): L
 }
 
 export function buildLinkTokenSecret(link: ClusterLink, token: string): Secret {
-  return buildOwned(link, linkTokenPlace(link.metadata.name), { token: encodeSecretText(token) });
+  return buildOwned(link, linkTokenSecretName(link.metadata.name), { token: encodeSecretText(token) });
 }
 
 export function readLinkTokenSecret(secret: Secret | undefined): string | undefined {

@@ -28,7 +28,7 @@ export function linkTypeOf({ spec }: Pick<ClusterLink, 'spec'>): LinkType {
 }
 
 /** Whether the other cluster may authenticate here through this link. */
-export function isAnswering(link: Pick<ClusterLink, 'spec'>): boolean {
+export function acceptsInboundRequests(link: Pick<ClusterLink, 'spec'>): boolean {
   return ['bidirectional', 'inbound'].includes(linkTypeOf(link));
 }
 
@@ -48,6 +48,6 @@ export function parseLinkServerName(
 }
 
 /** The default Secret for a link's token: the token that the link issues, or the one that `muster` passes to it. */
-export function linkTokenPlace(linkName: string): { readonly namespace: string; readonly name: string } {
+export function linkTokenSecretName(linkName: string): { readonly namespace: string; readonly name: string } {
   return { namespace: systemNamespace, name: `link-token-${linkName}` };
 }

@@ -14,7 +14,7 @@ export const replicaOfAnnotation = 'muster.dev/replica-of';
 /** An annotation on a replica: the point in time of its data. */
 export const replicatedAtAnnotation = 'muster.dev/replicated-at';
 /** An annotation on a replica whose original was stopped by a demotion: when the original's namespace became a standby. */
-export const finalAnnotation = 'muster.dev/replica-final';
+export const finalReplicaAnnotation = 'muster.dev/replica-final';
 
 /** A label on a Transfer: the Replicator that created it. */
 export const replicatorLabel = 'muster.dev/replicator';
@@ -23,7 +23,7 @@ export const replicatorLabel = 'muster.dev/replicator';
 export const transferLabel = 'muster.dev/transfer';
 
 /** A reason of the condition `Running`: the instance is held stopped on behalf of another cluster. */
-export const heldReason = 'Held';
+export const heldStoppedReason = 'Held';
 
 /**
  * The user and group under which Transfers write, so that data from another cluster never gets a controller's permissions.
@@ -64,7 +64,7 @@ export interface Replication {
  * Returns why the namespaces' modes forbid replication in this direction. A restore may also read from a standby, which is
  * the final pass that loses no data.
  */
-export function evaluateModes(
+export function findReplicaModeProblem(
   { local, remote, isRestore }: Replication,
   cluster: string,
 ): string | undefined {
@@ -81,7 +81,7 @@ export function evaluateModes(
 }
 
 /** The namespace with the same name in another cluster, with the instances and volumes on both sides. */
-export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
+export interface RemoteNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
   /** A replicator targets that cluster. */
   readonly isTarget: boolean;
   /** The local namespace is a standby. Only a standby can fetch from the other cluster. */
@@ -91,13 +91,13 @@ export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
 }
 
 /** Returns why the local namespace should not be promoted to leader. Completes "in cluster NAME …". */
-export function evaluatePromotion(other: OtherNamespace): string | undefined {
+export function findPromotionProblem(other: RemoteNamespace): string | undefined {
   const { mode, since, isTarget, isStandbyHere, theirs, ours } = other;
   if (mode === 'leader') return 'the namespace is still in leader mode; demote it first';
   if (mode === undefined)
     return isTarget ? 'the namespace is not in standby mode; demote it first' : evaluateOriginals(other);
   const finals = new Set(
-    ours.filter(({ metadata }) => metadata.annotations?.[finalAnnotation] === since).map(nameOf),
+    ours.filter(({ metadata }) => metadata.annotations?.[finalReplicaAnnotation] === since).map(nameOf),
   );
   const newer = theirs.find((one) => !isUnmodifiedReplica(one, since) && !finals.has(nameOf(one)));
   if (newer === undefined) return undefined;
@@ -107,7 +107,7 @@ export function evaluatePromotion(other: OtherNamespace): string | undefined {
 }
 
 /** A namespace whose mode was cleared runs its instances as a leader does. */
-function evaluateOriginals({ theirs, ours }: OtherNamespace): string | undefined {
+function evaluateOriginals({ theirs, ours }: RemoteNamespace): string | undefined {
   const replicas = new Set(
     ours.filter(({ metadata }) => metadata.annotations?.[standbySinceAnnotation] !== undefined).map(nameOf),
   );

@@ -1,5 +1,5 @@
 # Every label and annotation under muster.dev/. "npm run generate" derives generated/marks.ts and the reference page.
-# mark-rules.ts explains guard, copy and restore. setBy (user, lxd or internal) chooses the table on the page.
+# metadata-key-rules.ts explains guard, copy and restore. setBy (user, lxd or internal) chooses the table on the page.
 
 acme-directory:
   part: annotation

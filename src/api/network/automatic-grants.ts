@@ -3,13 +3,13 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
 import type { Profile } from '../generated/profile.ts';
-import { expandPresent } from '../instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../instance/expand-instance.ts';
 import { isGrantFor } from '../instance/host-access.ts';
 import { keyOf, parseKey } from '../resource.ts';
 import { isOnLink } from './nic-grants.ts';
 
 /** What a Network grants to the instance (`routes`) or the forward (`listenAddresses`) with this `NAMESPACE/NAME`. */
-export interface NetworkNeed {
+export interface RequiredNetworkGrant {
   readonly key: string;
   /** The UID of the instance. Absent for a forward. */
   readonly uid?: string | undefined;
@@ -18,8 +18,8 @@ export interface NetworkNeed {
   readonly subnet: string;
 }
 
-export function listRouteNeeds(instance: Instance, profiles: readonly Profile[]): readonly NetworkNeed[] {
-  const { devices } = expandPresent(instance, (name) =>
+export function listRequiredRouteGrants(instance: Instance, profiles: readonly Profile[]): readonly RequiredNetworkGrant[] {
+  const { devices } = expandWithExistingProfiles(instance, (name) =>
     profiles.find(({ metadata }) => metadata.name === name),
   );
   return [...devices.values()]
@@ -33,7 +33,7 @@ export function listRouteNeeds(instance: Instance, profiles: readonly Profile[])
 }
 
 /** Whether the Network grants what is needed. A route into the bridge's own subnet needs a grant of exactly that address. */
-export function isMet({ key, uid, field, subnet }: NetworkNeed, network: Network): boolean {
+export function hasRequiredGrant({ key, uid, field, subnet }: RequiredNetworkGrant, network: Network): boolean {
   const needsExact = field === 'routes' && isOnLink(subnet, network);
   return (network.spec.grants ?? []).some(
     (grant) =>
@@ -42,8 +42,8 @@ export function isMet({ key, uid, field, subnet }: NetworkNeed, network: Network
   );
 }
 
-export function withAutomaticGrant(network: Network, need: NetworkNeed): Network {
-  if (isMet(need, network)) return network;
+export function withAutomaticGrant(network: Network, need: RequiredNetworkGrant): Network {
+  if (hasRequiredGrant(need, network)) return network;
   const grant = {
     instances: [need.key],
     [need.field]: [need.subnet],
@@ -65,7 +65,7 @@ export function withAutomaticGrant(network: Network, need: NetworkNeed): Network
 export function withoutAutomaticGrants(
   network: Network,
   key: string,
-  field: NetworkNeed['field'],
+  field: RequiredNetworkGrant['field'],
   subnet?: string,
 ): Network {
   const grants = network.spec.grants?.filter(

@@ -1,7 +1,7 @@
 import type { Instance } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
 import type { Profile } from '../generated/profile.ts';
-import { expandPresent } from '../instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../instance/expand-instance.ts';
 
 /** Returns two NICs that a change puts on one bridge and VLAN, where both would have the instance's name in its DNS. */
 export function findNewDuplicateNics(
@@ -14,7 +14,7 @@ export function findNewDuplicateNics(
       ({ metadata, spec }) => metadata.name === name && spec.type === 'bridge' && spec.dns?.mode !== 'none',
     );
   const [before, after] = change.map((instance) => {
-    const { devices } = expandPresent(instance, (name) =>
+    const { devices } = expandWithExistingProfiles(instance, (name) =>
       profiles.find(({ metadata }) => metadata.name === name),
     );
     const nics = [...devices].flatMap(([name, { nic }]) =>

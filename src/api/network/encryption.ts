@@ -11,7 +11,7 @@ export function findWireGuardPort(cluster: Cluster | undefined): number | undefi
 }
 
 /** Returns the tunnel endpoints that the networks set, as pairs of a member and an address. */
-export function listGivenEndpoints(networks: readonly Network[]): readonly (readonly [string, string])[] {
+export function listConfiguredTunnelEndpoints(networks: readonly Network[]): readonly (readonly [string, string])[] {
   return networks
     .filter(hasTunnels)
     .flatMap(({ spec }) => spec.members ?? [])
@@ -28,7 +28,7 @@ export function findEncryptionConflict(networks: readonly Network[], port: numbe
   const rival = networks.find((one) => hasTunnels(one) && networkSettings(one).bridge.tunnelPort === port);
   if (rival !== undefined)
     return `network ${rival.metadata.name} has WireGuard's port ${port} as its tunnelPort`;
-  const given = listGivenEndpoints(networks);
+  const given = listConfiguredTunnelEndpoints(networks);
   const last = new Map(given);
   const [member] = given.find(([name, address]) => last.get(name) !== address) ?? [];
   return (

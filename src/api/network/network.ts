@@ -3,15 +3,15 @@ import type { Network } from '../generated/network.ts';
 
 /** Whether the network is one segment across all members. The cluster then allocates its addresses, as NetworkPorts. */
 export function spansMembers({ spec }: Network): boolean {
-  return spec.type === 'ovn' || isJoinedBridge({ spec });
+  return spec.type === 'ovn' || isOverlayBridge({ spec });
 }
 
-export function isJoinedBridge({ spec }: Pick<Network, 'spec'>): boolean {
+export function isOverlayBridge({ spec }: Pick<Network, 'spec'>): boolean {
   return spec.type === 'bridge' && (spec.bridge?.mode ?? 'standard') !== 'standard';
 }
 
 export function hasTunnels(network: Network): boolean {
-  return isJoinedBridge(network) && network.spec.bridge?.mode !== 'external';
+  return isOverlayBridge(network) && network.spec.bridge?.mode !== 'external';
 }
 
 export function admitsNamespace({ spec }: Network, namespace: string): boolean {

@@ -1,6 +1,6 @@
 import type { InstanceDeviceNic } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
-import { namesInstance, type Grantee, isGrantFor } from '../instance/host-access.ts';
+import { entriesMatchInstance, type Grantee, isGrantFor } from '../instance/host-access.ts';
 import { canonicalSubnet, containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { spansMembers } from './network.ts';
 
@@ -36,7 +36,7 @@ export function validateNicRequests(
   const isTooHigh = priority > Math.max(0, ...own.map(({ maxPriority = 0 }) => maxPriority));
   return {
     granted: {
-      isUnfiltered: namesInstance(unfilteredInstances, instance),
+      isUnfiltered: entriesMatchInstance(unfilteredInstances, instance),
       ...(allowed.length === 0 ? {} : { routes: allowed.map(canonicalSubnet) }),
       ...(onLink.length === 0 ? {} : { onLink }),
       ...(priority === 0 || isTooHigh ? {} : { priority }),

@@ -49,7 +49,7 @@ export function parseClientSecret(data: Readonly<Record<string, string>> = {}): 
 }
 
 /** The prefix of the names of a network's OVN rows. It includes the uid, so that several clusters can share one OVN. */
-export function logicalName({
+export function ovnRowNamePrefix({
   name,
   uid = '',
 }: {
@@ -59,12 +59,12 @@ export function logicalName({
   return `muster-${name}-${uid.slice(0, 8)}`;
 }
 
-export function logicalPortName(network: Parameters<typeof logicalName>[0], portName: string): string {
-  return `${logicalName(network)}-${portName}`;
+export function logicalPortName(network: Parameters<typeof ovnRowNamePrefix>[0], portName: string): string {
+  return `${ovnRowNamePrefix(network)}-${portName}`;
 }
 
 /** The physical network name by which the chassis and the northbound database refer to an uplink. */
-export function physicalName(uplink: string): string {
+export function physicalNetworkName(uplink: string): string {
   return `muster-${uplink}`;
 }
 

@@ -8,7 +8,7 @@ export function isParentType(type: string): type is ParentType {
   return parentTypes.some((one) => one === type);
 }
 
-export function parentOn({ spec }: Network, member: string): string | undefined {
+export function parentInterfaceOn({ spec }: Network, member: string): string | undefined {
   return spec.members?.find(({ name }) => name === member)?.parent ?? spec.parent;
 }
 
@@ -18,6 +18,6 @@ export function parentOn({ spec }: Network, member: string): string | undefined 
  */
 export function lacksParent(network: Network, member: string): boolean {
   const { type, members = [] } = network.spec;
-  if (!isParentType(type) || type === 'p2p' || parentOn(network, member) !== undefined) return false;
+  if (!isParentType(type) || type === 'p2p' || parentInterfaceOn(network, member) !== undefined) return false;
   return type !== 'routed' || members.some(({ parent }) => parent !== undefined);
 }

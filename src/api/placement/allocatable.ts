@@ -20,12 +20,12 @@ export function allocatableOf(member: Member | undefined): Readonly<Record<'cpus
 }
 
 /** Returns by how much the reservations exceed the overcommit limit. They fit unless the result is positive. */
-export function excessOf(reserved: number, allocatable: number, percent: number): number {
+export function overcommitExcessOf(reserved: number, allocatable: number, percent: number): number {
   return reserved - (allocatable * percent) / 100;
 }
 
 /** The overcommit limits, in percent of a member's allocatable resources. */
-export function bookingSettings({
+export function overcommitSettings({
   cpuPercent = 1_000,
   memoryPercent = 100,
   diskPercent = 100,

@@ -1,27 +1,27 @@
 import type { DisruptionBudget } from '../generated/disruption-budget.ts';
 import type { Instance } from '../generated/instance.ts';
-import { findClaim } from '../instance/claim.ts';
-import { keepsServing, isServing } from '../instance/is-ready.ts';
+import { findDisruptionClaim } from '../instance/claim.ts';
+import { isServingUndisrupted, isServing } from '../instance/is-ready.ts';
 import { selects } from '../label-selector.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
 const briefActions: ReadonlySet<string> = new Set(['Rebuild', 'Restart', 'Restore']);
 
 /** Computes a budget's status from the instances of its namespace. */
-export function countBudget(budget: DisruptionBudget, instances: readonly Instance[]) {
+export function computeBudgetStatus(budget: DisruptionBudget, instances: readonly Instance[]) {
   const counted = instances.filter((instance) => isCounted(budget, instance));
   return {
     expected: counted.length,
-    available: counted.filter(keepsServing).length,
-    disruptionsAllowed: Math.max(0, countMargin(budget, instances)),
+    available: counted.filter(isServingUndisrupted).length,
+    disruptionsAllowed: Math.max(0, computeBudgetMargin(budget, instances)),
   };
 }
 
 /** How many more instances are available than the budget requires. Negative if it is overdrawn. */
-export function countMargin(budget: DisruptionBudget, instances: readonly Instance[]): number {
+export function computeBudgetMargin(budget: DisruptionBudget, instances: readonly Instance[]): number {
   const counted = instances.filter((instance) => isCounted(budget, instance));
   const { maxUnavailable = 0, minAvailable = counted.length - maxUnavailable } = budget.spec;
-  return counted.filter(keepsServing).length - Math.max(0, minAvailable);
+  return counted.filter(isServingUndisrupted).length - Math.max(0, minAvailable);
 }
 
 /**
@@ -30,10 +30,10 @@ export function countMargin(budget: DisruptionBudget, instances: readonly Instan
  * stop it, so an overdrawn budget still protects it. The same holds for an instance that is being restarted, because it
  * serves again by the time that its move begins.
  */
-export function findCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
+export function findDisruptionCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
   if (!isCounted(budget, instance)) return undefined;
-  if (keepsServing(instance)) return 1;
-  const { action } = findClaim(instance) ?? {};
+  if (isServingUndisrupted(instance)) return 1;
+  const { action } = findDisruptionClaim(instance) ?? {};
   return action !== undefined && (isServing(instance) || briefActions.has(action)) ? 0 : undefined;
 }
 

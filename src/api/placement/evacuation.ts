@@ -18,7 +18,7 @@ export function evacuationMode(
 }
 
 /** Returns the evacuation's record for the instance on its current member. */
-export function readStay({
+export function readEvacuationRecord({
   status,
 }: Pick<Instance, 'status'>): Pick<InstanceStatusEvacuation, 'attempts' | 'hold' | 'message'> {
   const { evacuation, epoch } = status ?? {};
@@ -26,12 +26,12 @@ export function readStay({
 }
 
 /** Whether an evacuation, or a shutdown of the cluster, requires the instance's member to keep it stopped. */
-export function isHeld(instance: Pick<Instance, 'status'>): boolean {
+export function mustStayStopped(instance: Pick<Instance, 'status'>): boolean {
   return isHeldForEvacuation(instance) || instance.status?.heldForShutdown === true;
 }
 
 export function isHeldForEvacuation(instance: Pick<Instance, 'status'>): boolean {
-  return readStay(instance).hold !== undefined;
+  return readEvacuationRecord(instance).hold !== undefined;
 }
 
 /** Whether the instance keeps its memory when it is stopped. */
@@ -39,14 +39,14 @@ export function isStopStateful(instance: Instance): boolean {
   const { spec, status } = instance;
   // `statefulStop` stays set after a start. An overwrite needs a shutdown, so that its safety snapshot is consistent.
   const isOverwritten = status?.claim?.action === 'Overwrite' && spec.running !== false;
-  return (spec.statefulStop === true && !isOverwritten) || readStay(instance).hold === 'Save';
+  return (spec.statefulStop === true && !isOverwritten) || readEvacuationRecord(instance).hold === 'Save';
 }
 
 /**
  * Whether an evacuation holds the instance stopped, and it is no longer running. This stays true when its member is
  * switched off.
  */
-export function isParked(instance: Instance): boolean {
+export function isStoppedByEvacuation(instance: Instance): boolean {
   const { pid, state } = instance.status ?? {};
   return isHeldForEvacuation(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';
 }

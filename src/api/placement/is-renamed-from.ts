@@ -16,7 +16,7 @@ export function isRenamedFrom({ metadata, spec, status }: Instance, former: Inst
 }
 
 /** Whether the two are the old and the new name of one instance, which count as one user of its volumes. */
-export function isOtherName(instance: Instance, other: Instance): boolean {
+export function isRenamePair(instance: Instance, other: Instance): boolean {
   const { uid } = instance.metadata;
   return isRenamedFrom(other, instance) || (uid !== undefined && other.status?.renamedTo?.uid === uid);
 }

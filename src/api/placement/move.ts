@@ -3,7 +3,7 @@ import type { StorageVolume } from '../generated/storage-volume.ts';
 import { findPhaseRule } from './move-phases.ts';
 
 export type Move = InstanceStatusMove;
-export type CarriedVolume = NonNullable<Move['volumes']>[number];
+export type MovingVolume = NonNullable<Move['volumes']>[number];
 
 /** A reason of the condition `Placed`: the spec names a member that the instance cannot move to. */
 export const cannotMoveReason = 'CannotMove';
@@ -12,7 +12,7 @@ export const cannotMoveReason = 'CannotMove';
  * A reason of the condition `Prepared`: the VM runs on the target of a live move, whose source has not released the shared
  * disks yet.
  */
-export const arrivingReason = 'Arriving';
+export const liveMoveArrivingReason = 'Arriving';
 
 /** Whether the move has been handed over. From then on the instance belongs to the target, and the move cannot be cancelled. */
 export function isHandedOver(move: Move | undefined): boolean {
@@ -25,33 +25,33 @@ export function isHeldForHandover({ status }: Pick<Instance, 'status'>): boolean
 }
 
 /** Returns the shared pool in which the root disk stays during the move, without being copied. */
-export function findKeptPool({ status }: Pick<Instance, 'status'>): string | undefined {
+export function findUnchangedSharedPool({ status }: Pick<Instance, 'status'>): string | undefined {
   return status?.move?.pool === undefined ? status?.sharedPool : undefined;
 }
 
 /** Whether the target of its live move opens disks that the source still has open. */
-export function joinsDisks(instance: Pick<Instance, 'status'>): boolean {
+export function liveMoveSharesDisks(instance: Pick<Instance, 'status'>): boolean {
   const move = instance.status?.move;
-  return move?.live === true && (findKeptPool(instance) !== undefined || move.sharedVolumes !== undefined);
+  return move?.live === true && (findUnchangedSharedPool(instance) !== undefined || move.sharedVolumes !== undefined);
 }
 
 /** Whether this member opens the shared volume as the target of a live move. */
-export function isJoinedBy(move: Move | undefined, volume: string, member: string | undefined): boolean {
+export function isVolumeOpenedByMoveTarget(move: Move | undefined, volume: string, member: string | undefined): boolean {
   return move?.live === true && move.to === member && move.sharedVolumes?.includes(volume) === true;
 }
 
 /** Whether a live move takes the shared volume away from this member, which may be fenced if it still uses it afterwards. */
-export function isTakenFrom(move: Move | undefined, volume: string, member: string): boolean {
-  return move?.from === member && move.phase !== 'Failed' && isJoinedBy(move, volume, move.to);
+export function isVolumeLeavingMember(move: Move | undefined, volume: string, member: string): boolean {
+  return move?.from === member && move.phase !== 'Failed' && isVolumeOpenedByMoveTarget(move, volume, move.to);
 }
 
-export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {
+export function toMovingVolume({ metadata: { name, uid = '' }, status }: StorageVolume): MovingVolume {
   return { name, uid, epoch: status?.epoch ?? 0 };
 }
 
 /** Whether the move takes this exact volume along, and the volume has not been handed over yet. */
-export function carries(move: Move | undefined, volume: StorageVolume | undefined): boolean {
-  const own = volume && toCarried(volume);
+export function moveIncludesVolume(move: Move | undefined, volume: StorageVolume | undefined): boolean {
+  const own = volume && toMovingVolume(volume);
   return move?.volumes?.some(({ uid, epoch }) => uid === own?.uid && epoch === own.epoch) ?? false;
 }
 
@@ -61,12 +61,12 @@ export function listIncomingVolumes(move: Move | undefined): readonly string[] {
 }
 
 /** Whether the volume is being copied to another member without an instance. Nothing may use or change it meanwhile. */
-export function movesAlone({ status }: StorageVolume): boolean {
+export function isVolumeMovingAlone({ status }: StorageVolume): boolean {
   return status?.move !== undefined && status.move.instance === undefined && status.move.phase !== 'Failed';
 }
 
 /** Whether the volume is on this member or moving to it. A moving volume occupies its name and its space on both members. */
-export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
+export function isVolumeOnOrMovingTo({ status }: StorageVolume, member: string): boolean {
   return status?.member === member || status?.move?.to === member;
 }
 

@@ -4,7 +4,7 @@ import type { ExpandedInstance } from '../instance/expand-instance.ts';
 import { demandOf, readBytes, type Demand } from './demand.ts';
 
 /** What an instance or a volume reserves, and where. */
-export interface Claim {
+export interface Reservation {
   readonly demand: Demand;
   /** The member in the object's status. */
   readonly member: string | undefined;
@@ -12,7 +12,7 @@ export interface Claim {
   readonly target: string | undefined;
 }
 
-export interface Reserved {
+export interface ReservedResources {
   cpus: number;
   memoryBytes: number;
   /** The reserved disk space, by pool. */
@@ -20,11 +20,11 @@ export interface Reserved {
 }
 
 /** Returns what an instance reserves. Lowering a limit frees nothing while the instance still runs with the old one. */
-export function claimOfInstance(
+export function reservationOfInstance(
   { status }: Instance,
   expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
   hostBytes = 0,
-): Claim {
+): Reservation {
   const asked = demandOf(expanded, hostBytes);
   const { cpus = 0, memoryBytes = 0 } = status?.runsWith ?? {};
   const demand = {
@@ -35,26 +35,26 @@ export function claimOfInstance(
   return { demand, member: status?.member, target: status?.move?.to };
 }
 
-export function claimOfVolume({ spec: { pool, size }, status }: StorageVolume): Claim {
+export function reservationOfVolume({ spec: { pool, size }, status }: StorageVolume): Reservation {
   const demand = { cpus: 0, memoryBytes: 0, pool, diskBytes: readBytes(size) };
   return { demand, member: status?.member, target: status?.move?.to };
 }
 
 /** A moving object reserves resources on both members. */
-export function listClaimed({ member, target }: Claim): readonly string[] {
+export function listReservationMembers({ member, target }: Reservation): readonly string[] {
   return (target === member ? [member] : [member, target]).filter((name) => name !== undefined);
 }
 
 /** The sums of claims. Placement keeps them up to date; admission adds them up when a limit is raised. */
 export class Reservations {
-  readonly #byMember = new Map<string, Reserved>();
+  readonly #byMember = new Map<string, ReservedResources>();
   readonly #bytesByPool = new Map<string, number>();
 
   /** Always returns the same object for a member, so it reflects claims that are counted later. */
-  on(member: string): Readonly<Reserved> {
+  on(member: string): Readonly<ReservedResources> {
     const known = this.#byMember.get(member);
     if (known !== undefined) return known;
-    const reserved: Reserved = { cpus: 0, memoryBytes: 0, diskBytes: new Map() };
+    const reserved: ReservedResources = { cpus: 0, memoryBytes: 0, diskBytes: new Map() };
     this.#byMember.set(member, reserved);
     return reserved;
   }
@@ -64,12 +64,12 @@ export class Reservations {
     return this.#bytesByPool.get(pool) ?? 0;
   }
 
-  count(claim: Claim, change: -1 | 1): void {
+  count(claim: Reservation, change: -1 | 1): void {
     const { cpus, memoryBytes, pool, diskBytes } = claim.demand;
-    const members = listClaimed(claim);
+    const members = listReservationMembers(claim);
     if (members.length > 0) this.#bytesByPool.set(pool, this.inSharedPool(pool) + change * diskBytes);
     for (const member of members) {
-      const reserved: Reserved = this.on(member);
+      const reserved: ReservedResources = this.on(member);
       reserved.cpus += change * cpus;
       reserved.memoryBytes += change * memoryBytes;
       reserved.diskBytes.set(pool, (reserved.diskBytes.get(pool) ?? 0) + change * diskBytes);

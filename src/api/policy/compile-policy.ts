@@ -5,10 +5,10 @@ import { selects } from '../label-selector.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
-import { allowed } from './allowance.ts';
-import { closedTier, compileTier, listRules, type TierTools } from './compile-tier.ts';
+import { namespaceAclLimits } from './allowance.ts';
+import { dropAllTier, compileTier, listRules, type CompileTierDeps } from './compile-tier.ts';
 import type { NicGroup, CompiledPolicy, Direction, PolicyNic, Tier } from './compiled-policy.ts';
-import { nameAfter, PeerSets, type Peer, type PeerSources } from './peer-sets.ts';
+import { nameFromContentHash, PeerSets, type Peer, type PeerSources } from './peer-sets.ts';
 
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
@@ -43,7 +43,7 @@ export function keyOfNetworkAcl(entry: string): string {
   return entry.includes('/') ? entry : `${systemNamespace}/${entry}`;
 }
 
-export function listsAcl({ spec }: Network, key: string): boolean {
+export function networkListsAcl({ spec }: Network, key: string): boolean {
   return spec.acls?.some((entry) => keyOfNetworkAcl(entry) === key) === true;
 }
 
@@ -57,7 +57,7 @@ export function compilePolicy(sources: PolicySources, guarded = sources.nics): C
     const own = findGuards(aclsIn.get(namespace), namespace, acls, labels);
     const tiers = [ofNetwork, own].filter((tier) => tier.acls.length + tier.missing.length > 0);
     if (tiers.length === 0) continue;
-    const name = nameAfter([namespace, own.acls.map(keyOf), own.missing]);
+    const name = nameFromContentHash([namespace, own.acls.map(keyOf), own.missing]);
     const group = groups.get(name) ?? { name, nics: [], ...compileGroup(tiers, namespace, peers) };
     groups.set(name, group);
     group.nics.push(id);
@@ -73,12 +73,12 @@ export function compilePolicy(sources: PolicySources, guarded = sources.nics): C
  * Whether ACLs and forwards work on the network. On other types, the member does not see or does not route the NICs'
  * traffic.
  */
-export function hasPolicies({ spec }: Network): boolean {
+export function supportsAclsAndForwards({ spec }: Network): boolean {
   return spec.type === 'bridge' || spec.type === 'ovn';
 }
 
 /** A cheap check for whether `compilePolicy` could produce rules for the NIC. */
-export function isGuarded(
+export function mayNicHaveAclRules(
   { namespace, acls, labels }: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>,
   sources: Pick<PolicySources, 'acls' | 'networkAcls'>,
 ): boolean {
@@ -89,7 +89,7 @@ export function isGuarded(
 }
 
 /** Whether the NIC names the ACL, or the ACL selects it. */
-export function appliesTo(acl: NetworkACL, nic: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>): boolean {
+export function aclAppliesToNic(acl: NetworkACL, nic: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>): boolean {
   const { name, namespace } = acl.metadata;
   return namespace === nic.namespace && (nic.acls.includes(name) || selectsLabels(acl, nic.labels));
 }
@@ -98,7 +98,7 @@ export function listPeers(acl: NetworkACL): readonly Peer[] {
   return [...listRules(acl, 'ingress'), ...listRules(acl, 'egress')].flatMap(({ peers = [] }) => peers);
 }
 
-export function namesAddressSet(acl: NetworkACL, { metadata }: KubernetesObject): boolean {
+export function referencesAddressSet(acl: NetworkACL, { metadata }: KubernetesObject): boolean {
   return (
     acl.metadata.namespace === metadata.namespace &&
     listPeers(acl).some(({ addressSet }) => addressSet === metadata.name)
@@ -136,7 +136,7 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
   const problems = tiers.flatMap(({ missing }) => missing.map(describeMissing));
   const compile = (direction: Direction): readonly Tier[] =>
     tiers.flatMap(({ acls, defaults, missing }) => {
-      if (missing[0] !== undefined) return [closedTier(`${missing[0]} is missing`)];
+      if (missing[0] !== undefined) return [dropAllTier(`${missing[0]} is missing`)];
       const speaking = acls.filter(({ spec }) => spec[direction] !== undefined);
       const usual = defaults?.[direction];
       if (speaking.length === 0 && usual?.action === undefined) return [];
@@ -147,7 +147,7 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
       problems.push(
         `the ACLs of a NIC (${names}) have more than ${maxMatches} pairs of peers and ports for ${direction}, so all traffic is dropped; use address sets to need fewer`,
       );
-      return [closedTier('too many rules')];
+      return [dropAllTier('too many rules')];
     });
   return { ingress: compile('ingress'), egress: compile('egress'), problems };
 }
@@ -156,7 +156,7 @@ function compileAllowed(
   acls: readonly NetworkACL[],
   count: number,
   direction: Direction,
-  tools: TierTools,
+  tools: CompileTierDeps,
 ): Tier {
   const { allowance } = tools.peers;
   const payer = acls[0]?.metadata.namespace ?? '';
@@ -168,9 +168,9 @@ function compileAllowed(
     return tier;
   }
   tools.problems.push(
-    `the ACLs of namespace ${payer} exceed ${allowed.pairs} pairs of peers and ports or ${allowed.addresses} addresses on one network, so some of its NICs drop all traffic`,
+    `the ACLs of namespace ${payer} exceed ${namespaceAclLimits.pairs} pairs of peers and ports or ${namespaceAclLimits.addresses} addresses on one network, so some of its NICs drop all traffic`,
   );
-  return closedTier('too many rules');
+  return dropAllTier('too many rules');
 }
 
 export function countMatches(acls: readonly NetworkACL[], direction: Direction): number {

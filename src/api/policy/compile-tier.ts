@@ -5,7 +5,7 @@ import { keyOf } from '../resource.ts';
 import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
 import type { Peer, PeerSets } from './peer-sets.ts';
 
-export interface TierTools {
+export interface CompileTierDeps {
   /** The namespace of the protected NICs. */
   readonly namespace: string;
   readonly peers: PeerSets;
@@ -19,7 +19,7 @@ type Rule = (NetworkACLEgressRule | NetworkACLIngressRule) & { readonly peers: r
 const strictestFirst: readonly Action[] = ['Drop', 'Reject', 'Allow'];
 
 /** Every ACL in `acls` must have a section for `direction`. */
-export function compileTier(acls: readonly NetworkACL[], direction: Direction, tools: TierTools): Tier {
+export function compileTier(acls: readonly NetworkACL[], direction: Direction, tools: CompileTierDeps): Tier {
   const rules = acls.flatMap((acl) =>
     listRules(acl, direction).flatMap((rule, index) =>
       compileRule(acl, rule, `${keyOf(acl)} ${direction} ${index + 1}`, tools),
@@ -37,7 +37,7 @@ export function compileTier(acls: readonly NetworkACL[], direction: Direction, t
   return [...rules, ...defaults.toSorted((one, other) => rank(one) - rank(other)).slice(0, 1)];
 }
 
-export function closedTier(origin: string): Tier {
+export function dropAllTier(origin: string): Tier {
   return [{ action: 'Drop', isLogged: false, origin }];
 }
 
@@ -48,7 +48,7 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
 }
 
 /** Fails closed: a missing address set matches no peer in an Allow rule, and every peer in a Drop or Reject rule. */
-function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
+function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: CompileTierDeps): CompiledRule[] {
   const { action, localAddresses, log, ports, peers = [] } = rule;
   if (rule.disabled === true) return [];
   const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofNic: tools.namespace };

@@ -4,7 +4,7 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import { findCondition } from '../conditions.ts';
 import type { NetworkForwardHealthCheck, NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
-import { namesInstance } from '../instance/host-access.ts';
+import { entriesMatchInstance } from '../instance/host-access.ts';
 import { selects } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyNic } from './compiled-policy.ts';
@@ -48,14 +48,14 @@ export function compileForwards(
 ): readonly CompiledForward[] {
   const nicsIn = Map.groupBy(nics, ({ namespace }) => namespace);
   return forwards
-    .filter((forward) => isServed(forward, network))
+    .filter((forward) => isForwardActive(forward, network))
     .flatMap((forward) => compileParts(forward, nicsIn.get(forward.metadata.namespace ?? '')))
     .toSorted((one, other) => compareText(one.key, other.key));
 }
 
 /** Rechecks the grant, so that revoking it takes effect even while no controller is running. */
-export function isServed(forward: NetworkForward, network: Network): boolean {
-  return forward.spec.network === network.metadata.name && isAccepted(forward) && isGranted(forward, network);
+export function isForwardActive(forward: NetworkForward, network: Network): boolean {
+  return forward.spec.network === network.metadata.name && isAccepted(forward) && isListenAddressGranted(forward, network);
 }
 
 /**
@@ -70,10 +70,10 @@ function isAccepted({ metadata, status }: NetworkForward): boolean {
   );
 }
 
-export function isGranted({ metadata, spec }: NetworkForward, network: Network): boolean {
+export function isListenAddressGranted({ metadata, spec }: NetworkForward, network: Network): boolean {
   return (network.spec.grants ?? []).some(
     ({ instances, listenAddresses = [] }) =>
-      namesInstance(instances, metadata) &&
+      entriesMatchInstance(instances, metadata) &&
       listenAddresses.some((subnet) => containsSubnet(subnet, spec.listenAddress)),
   );
 }
@@ -88,7 +88,7 @@ export function findTargetAddress(
   const named = listTargetAddresses({ spec });
   return (
     own.find((address) => named.includes(address)) ??
-    (choosesInstance({ spec }, nic.instance, nic.labels) ? own[0] : undefined)
+    (targetsInstance({ spec }, nic.instance, nic.labels) ? own[0] : undefined)
   );
 }
 
@@ -102,7 +102,7 @@ export function listTargetAddresses({ spec }: Pick<NetworkForward, 'spec'>): rea
 }
 
 /** Whether a target names this instance of the forward's namespace, or selects its labels. */
-export function choosesInstance(
+export function targetsInstance(
   { spec }: Pick<NetworkForward, 'spec'>,
   name: string,
   labels: PolicyNic['labels'],

@@ -4,7 +4,7 @@ import { hostOfCidr } from '../../base/net/subnets.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels, type AclPeer } from '../label-selector.ts';
-import { Allowance } from './allowance.ts';
+import { AclSizeBudget } from './allowance.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 
 export type Peer = AclPeer;
@@ -24,7 +24,7 @@ export interface PeerSources {
 /** Resolves each peer's addresses once, however many rules name it. */
 export class PeerSets {
   readonly sets = new Map<string, readonly string[]>();
-  readonly allowance = new Allowance();
+  readonly allowance = new AclSizeBudget();
   readonly #sources: PeerSources;
   readonly #nicsIn: ReadonlyMap<string, readonly PolicyNic[]>;
   readonly #missing = new Set<string>();
@@ -42,7 +42,7 @@ export class PeerSets {
     const scope = peer.addressSet === undefined ? namespaces.ofNic : namespaces.ofAcl;
     const isEverywhere =
       (peer.ipBlock ?? peer.ipRange ?? peer.external ?? peer.namespaceSelector) !== undefined;
-    const name = nameAfter([isEverywhere ? '' : scope, peer]);
+    const name = nameFromContentHash([isEverywhere ? '' : scope, peer]);
     if (this.sets.has(name)) return name;
     if (this.allowance.isExceeded(namespaces.ofAcl)) return undefined;
     const subnets = this.#missing.has(name) ? undefined : this.#resolve(peer, scope, namespaces.ofAcl);
@@ -53,7 +53,7 @@ export class PeerSets {
 
   /** Returns the name of a set of these addresses, subnets and ranges. */
   addSpans(spans: readonly string[], payer: string): string {
-    const name = nameAfter(spans);
+    const name = nameFromContentHash(spans);
     if (this.sets.has(name) || this.allowance.isExceeded(payer)) return name;
     const subnets = mergeSubnets(spans.flatMap((span) => subnetsOfSpan(span) ?? []));
     this.allowance.spend(payer, 'addresses', subnets.length);
@@ -119,6 +119,6 @@ export function findBadEntry({ spec }: NetworkAddressSet): string | undefined {
   return spec.addresses?.find((entry) => parseRange(entry) === undefined);
 }
 
-export function nameAfter(value: unknown): string {
+export function nameFromContentHash(value: unknown): string {
   return sha256Hex(JSON.stringify(value)).slice(0, 24);
 }

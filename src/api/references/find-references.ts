@@ -8,7 +8,7 @@ import { type ObjectName, parseKey, type Resource } from '../resource.ts';
 import type { ReferenceField } from './reference-field.ts';
 
 /** An object that is referred to. */
-export interface Referent extends ObjectName {
+export interface ReferenceTarget extends ObjectName {
   readonly kind: string;
 }
 
@@ -16,7 +16,7 @@ export interface Referent extends ObjectName {
 export interface FoundReference {
   readonly field: ReferenceField;
   /** It names whichever of these exists. */
-  readonly targets: readonly Referent[];
+  readonly targets: readonly ReferenceTarget[];
   readonly isOptional: boolean;
 }
 
@@ -62,7 +62,7 @@ export function findReferences(object: Referrer, isChosen: FieldFilter): readonl
   return found;
 }
 
-export function refersTo({ targets }: FoundReference, { kind, name, namespace }: Referent): boolean {
+export function refersTo({ targets }: FoundReference, { kind, name, namespace }: ReferenceTarget): boolean {
   return targets.some((one) => one.kind === kind && one.name === name && one.namespace === namespace);
 }
 
@@ -74,7 +74,7 @@ export function mapReferences<T extends Referrer>(
 ): T {
   return listFields(object.kind, isChosen).reduce(
     (before, field) =>
-      mapTexts(before, field.path, (value, holder) => {
+      mapStringsAtPath(before, field.path, (value, holder) => {
         if (isVolumeClaim(object, field, value)) return value;
         const targets = resolve(field, value, holder, object.metadata.namespace);
         return change({ field, targets, isOptional: holder['optional'] === true }, value);
@@ -84,7 +84,7 @@ export function mapReferences<T extends Referrer>(
 }
 
 /** Changes the texts at a path. A list does not get a text twice. */
-export function mapTexts(
+export function mapStringsAtPath(
   value: unknown,
   [first, ...rest]: readonly string[],
   change: (text: string, holder: Holder) => string | undefined,
@@ -93,7 +93,7 @@ export function mapTexts(
   if (first === undefined) return typeof value === 'string' ? change(value, holder) : value;
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
-    const items = value.map((item) => mapTexts(item, rest, change));
+    const items = value.map((item) => mapStringsAtPath(item, rest, change));
     const isSame = items.every((item, index) => item === value[index]);
     return isSame ? (value as unknown) : [...new Set(items)].filter((item) => item !== undefined);
   }
@@ -102,7 +102,7 @@ export function mapTexts(
   if (own['type'] === 'none') return value;
   let result = own;
   for (const key of first === '*' ? Object.keys(own) : [first]) {
-    const after = mapTexts(own[key], rest, change, own);
+    const after = mapStringsAtPath(own[key], rest, change, own);
     if (after === own[key]) continue;
     const { [key]: _removed, ...others } = result;
     result = after === undefined ? others : { ...result, [key]: after };
@@ -110,7 +110,7 @@ export function mapTexts(
   return result;
 }
 
-function resolve(field: ReferenceField, name: string, holder: Holder, home = 'default'): readonly Referent[] {
+function resolve(field: ReferenceField, name: string, holder: Holder, home = 'default'): readonly ReferenceTarget[] {
   return field.kinds
     .filter((kind) => field.form !== 'withKind' || kind === holder['kind'])
     .map((kind) => {

@@ -7,7 +7,7 @@ import type { StoragePool } from '../generated/storage-pool.ts';
 export const cephName = 'ceph';
 /** The Secret in muster-system with Ceph's keys `mon` and `admin`. */
 export const cephKeysSecret = 'ceph-keys';
-export const defaultCopies = 3;
+export const defaultCephReplicas = 3;
 
 /** Encodes 16 random bytes as a cephx secret, after its type (AES), an unused timestamp and the length. */
 export function encodeCephKey(random: Uint8Array): string {
@@ -23,7 +23,7 @@ export function isCephReady(cluster: CephCluster | undefined): boolean {
 }
 
 /** Returns the Ceph disks and monitors that prevent a member's removal. */
-export function listCephPartsOn(
+export function listCephDisksAndMonitorsOn(
   member: string,
   cluster: CephCluster | undefined,
   disks: readonly CephDisk[],
@@ -44,7 +44,7 @@ export function listCephPartsOn(
  * Returns why these disks alone are too few for the configured copies, or undefined. Checks only their number, not their
  * size.
  */
-export function findLackOfPlaces(
+export function findCephDiskShortage(
   cluster: CephCluster | undefined,
   disks: readonly CephDisk[],
 ): string | undefined {
@@ -62,13 +62,13 @@ export function findLackOfPlaces(
 }
 
 /** Returns why too few disks would remain after this member's removal, or undefined if enough remain or it has no disk. */
-export function findLackWithout(
+export function findDiskShortageAfterRemoval(
   member: string,
   cluster: CephCluster | undefined,
   disks: readonly CephDisk[],
 ): string | undefined {
   const others = disks.filter(({ spec }) => spec.member !== member);
-  return others.length === disks.length ? undefined : findLackOfPlaces(cluster, others);
+  return others.length === disks.length ? undefined : findCephDiskShortage(cluster, others);
 }
 
 /** Whether `some` is a majority of `all` voters or monitors. */
@@ -77,7 +77,7 @@ export function isMajority(some: number, all: number): boolean {
 }
 
 /** Returns why the managed Ceph cluster would stop serving some or all data without these members, or undefined. */
-export function findCephLoss(
+export function findCephAvailabilityLoss(
   away: ReadonlySet<string>,
   cluster: CephCluster | undefined,
   disks: readonly CephDisk[],

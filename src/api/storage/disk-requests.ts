@@ -28,7 +28,7 @@ export function nextDiskID(id: string): string {
 }
 
 /** The requests in the spec that have not been carried out, in the order in which they will be. */
-export function findDueRequests({ spec: { rebuild, restore }, status }: DiskOwner): Requests {
+export function findPendingDiskRequests({ spec: { rebuild, restore }, status }: DiskOwner): Requests {
   return {
     ...(rebuild === undefined || rebuild === status?.rebuilt ? {} : { rebuild }),
     ...(restore === undefined || isSameRestore(restore, status?.restored) ? {} : { restore }),
@@ -43,11 +43,11 @@ export function isSameRestore(a: Requests['restore'], b: Requests['restore']): b
  * Returns the Operation that may replace the disk now. Requests in the spec go first, and replace the disk that the
  * Operation names, so that it no longer applies.
  */
-export function findErasing(owner: DiskOwner): InstanceStatusOperation | undefined {
+export function findDiskReplacingOperation(owner: DiskOwner): InstanceStatusOperation | undefined {
   const { operation, diskID = operation?.diskID } = owner.status ?? {};
   if (operation?.diskID === undefined || operation.diskID !== diskID) return undefined;
   const hasImage = operation.image === undefined || operation.image === owner.spec.image;
-  return hasImage && Object.keys(findDueRequests(owner)).length === 0 ? operation : undefined;
+  return hasImage && Object.keys(findPendingDiskRequests(owner)).length === 0 ? operation : undefined;
 }
 
 /**
@@ -55,7 +55,7 @@ export function findErasing(owner: DiskOwner): InstanceStatusOperation | undefin
  * the host never repeats an Operation.
  */
 export function readDiskRequests(owner: DiskOwner): Requests {
-  const { action, diskID, snapshot = '' } = findErasing(owner) ?? {};
+  const { action, diskID, snapshot = '' } = findDiskReplacingOperation(owner) ?? {};
   return {
     rebuild: action === 'Rebuild' ? diskID : owner.spec.rebuild,
     restore: action === 'Restore' ? { snapshot, request: diskID } : owner.spec.restore,
@@ -66,8 +66,8 @@ export function readDiskRequests(owner: DiskOwner): Requests {
  * Whether the member must report `Started` before it replaces the disk. That write conflicts with a cancellation, so only
  * one of the two succeeds.
  */
-export function awaitsStart(owner: DiskOwner): boolean {
-  const operation = findErasing(owner);
+export function mustReportOperationStarted(owner: DiskOwner): boolean {
+  const operation = findDiskReplacingOperation(owner);
   return operation !== undefined && operation.phase !== 'Started';
 }
 
@@ -75,7 +75,7 @@ export function awaitsStart(owner: DiskOwner): boolean {
  * Updates the disk's ID and the operation's phase in a member's report. `recorded` holds the requests that the host applied
  * last, and `phase` is the progress of the current replacement.
  */
-export function reportReplacement(
+export function reportDiskReplacement(
   stored: StoredOwner,
   status: DiskStatus,
   recorded: Applied | undefined,
@@ -90,13 +90,13 @@ export function reportReplacement(
     !isSameRestore(before.restored, status.restored);
   if (isDone || (isChanged && before.diskID !== undefined)) status.diskID = nextDiskID(id);
   else if ((recorded ?? before.imageDigest) !== undefined) status.diskID = id;
-  const operation = findErasing(stored);
+  const operation = findDiskReplacingOperation(stored);
   if (operation === undefined) return;
   const isUnderway = operation.phase === 'Started' && phase === 'Waiting';
   status.operation = { ...operation, phase: isDone ? 'Done' : isUnderway ? 'Started' : phase };
 }
 
-/** Records the time if `reportReplacement` has found a new disk. */
-export function dateReplacement(stored: StoredOwner, status: DiskStatus, nowMs: number): void {
+/** Records the time if `reportDiskReplacement` has found a new disk. */
+export function recordDiskReplacementTime(stored: StoredOwner, status: DiskStatus, nowMs: number): void {
   if (readDiskID({ ...stored, status }) !== readDiskID(stored)) status.diskSince = formatTimestamp(nowMs);
 }

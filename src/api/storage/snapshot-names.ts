@@ -3,19 +3,19 @@ import type { Snapshot, SnapshotOf } from '../generated/snapshot.ts';
 import { nameVolumeSnapshot } from './snapshot-source.ts';
 
 /** A parsed snapshot argument, such as `web/before`. */
-export interface SnapshotWord {
+export interface SnapshotArgument {
   readonly instance: string;
   readonly snapshot: string;
 }
 
 /** Parses `INSTANCE/SNAPSHOT`. Returns undefined if the argument names only an instance. */
-export function parseSnapshotWord(word: string): SnapshotWord | undefined {
+export function parseSnapshotArgument(word: string): SnapshotArgument | undefined {
   const [instance = '', ...rest] = word.split('/');
   return rest.length === 0 ? undefined : { instance, snapshot: rest.join('/') };
 }
 
 /** Returns the Snapshot's object name. Instances may have snapshots of the same name, and instance names contain no dots. */
-export function nameSnapshot({ instance, snapshot }: SnapshotWord): string {
+export function nameSnapshot({ instance, snapshot }: SnapshotArgument): string {
   return `${instance}.${snapshot}`;
 }
 
@@ -57,8 +57,8 @@ export function chooseName(known: readonly Snapshot[]): string {
 export const standbyLabel = 'muster.dev/standby';
 
 /** A named backup of LXD's API is a snapshot with this description, followed by its options. */
-export const lxdBackupMark = 'LXD backup: ';
+export const lxdBackupDescriptionPrefix = 'LXD backup: ';
 
 export function isLxdBackup({ spec }: Snapshot): boolean {
-  return spec.description?.startsWith(lxdBackupMark) === true;
+  return spec.description?.startsWith(lxdBackupDescriptionPrefix) === true;
 }

@@ -1,7 +1,7 @@
 import { asObject, isJsonObject, parseJson, valueAt } from '../../base/json-object.ts';
 import type { Instance, InstanceSpec } from '../generated/instance.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
-import { spellingsAnnotation } from '../names.ts';
+import { lxdSpellingsAnnotation } from '../names.ts';
 
 /** The spec fields that a snapshot keeps: all but those for the disk, placement, power state and one-shot requests. */
 const fields = [
@@ -31,14 +31,14 @@ const fields = [
 /** Returns the value of a Snapshot's `spec.settings`. */
 export function formatSettings({ metadata, spec }: Instance): string {
   const kept = Object.fromEntries(fields.map((field) => [field, spec[field]]));
-  return JSON.stringify({ spec: kept, spellings: metadata.annotations?.[spellingsAnnotation] });
+  return JSON.stringify({ spec: kept, spellings: metadata.annotations?.[lxdSpellingsAnnotation] });
 }
 
 /**
  * Returns the instance with the settings of the snapshot, or undefined if that has none. The result has not been validated.
  * Its root disk stays as it is, because the disk may have grown or moved to another pool.
  */
-export function withSettingsOf(
+export function withSnapshotSettings(
   instance: Instance,
   { spec: { settings = '' } }: { readonly spec: Pick<Snapshot['spec'], 'settings'> },
 ): Instance | undefined {
@@ -55,14 +55,14 @@ export function withSettingsOf(
     ...Object.fromEntries(fields.map((field) => [field, saved[field]])),
     devices,
   };
-  const { [spellingsAnnotation]: _newer, ...others } = instance.metadata.annotations ?? {};
+  const { [lxdSpellingsAnnotation]: _newer, ...others } = instance.metadata.annotations ?? {};
   const annotations =
-    typeof spellings === 'string' ? { ...others, [spellingsAnnotation]: spellings } : others;
+    typeof spellings === 'string' ? { ...others, [lxdSpellingsAnnotation]: spellings } : others;
   return { ...instance, metadata: { ...instance.metadata, annotations }, spec: spec as InstanceSpec };
 }
 
 /** For a list that must fit into one object or file: drops the settings of the oldest snapshots beyond `maxChars`. */
-export function limitSettings<T extends { readonly settings?: string | undefined }>(
+export function trimOldestSnapshotSettings<T extends { readonly settings?: string | undefined }>(
   oldestFirst: readonly T[],
   maxChars: number,
 ): T[] {

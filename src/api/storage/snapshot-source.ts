@@ -6,7 +6,7 @@ import type { OwnerReference } from '../meta.ts';
 export const snapshotSources = { Instance: instances, StorageVolume: storageVolumes } as const;
 
 /** Describes the source for messages. */
-export function nameSource({ kind, name }: SnapshotOf): string {
+export function describeSnapshotSource({ kind, name }: SnapshotOf): string {
   return `${kind === 'Instance' ? 'instance' : 'volume'} "${name}"`;
 }
 

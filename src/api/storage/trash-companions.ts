@@ -6,19 +6,19 @@ const strayWindowMs = 3_600_000;
 const clockSkewMs = 60_000;
 
 /** Returns the item with the state that this volume had when the instance's disk was erased. */
-export function findCompanion(
+export function findVolumeTrashedWith(
   root: TrashItem,
   volume: string,
   items: readonly TrashItem[],
 ): TrashItem | undefined {
   const distance = (one: TrashItem): number => Math.abs(measureDelayMs(root, one));
   return items
-    .filter((one) => one.spec.of.name === volume && isCompanion(root, one))
+    .filter((one) => one.spec.of.name === volume && wasTrashedTogether(root, one))
     .toSorted((a, b) => distance(a) - distance(b))[0];
 }
 
 /** Whether a volume's item belongs to the same event as that of an instance which has used the volume. */
-export function isCompanion(root: TrashItem, item: TrashItem): boolean {
+export function wasTrashedTogether(root: TrashItem, item: TrashItem): boolean {
   const { of, group, member } = item.spec;
   if (root.spec.of.kind !== 'Instance' || of.kind === 'Instance' || of.namespace !== root.spec.of.namespace)
     return false;
@@ -46,6 +46,6 @@ export function nameStrayGroup(instance: string): string {
   return `healing-of-${instance}`;
 }
 
-export function isHealedWith(root: TrashItem, item: TrashItem): boolean {
-  return item.spec.group === nameStrayGroup(root.spec.of.name) && isCompanion(root, item);
+export function wasTrashedBySameHealing(root: TrashItem, item: TrashItem): boolean {
+  return item.spec.group === nameStrayGroup(root.spec.of.name) && wasTrashedTogether(root, item);
 }

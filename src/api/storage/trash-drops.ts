@@ -14,7 +14,7 @@ export const minFreeShare = 0.1;
 /** Items count against no quota of objects, so a namespace could otherwise fill the database with them. */
 const maxObjectBytes = 4 * 1024 ** 2;
 
-export function isDroppable(item: TrashItem): boolean {
+export function isTrashItemEvictable(item: TrashItem): boolean {
   return (
     !isStrayItem(item) &&
     (item.metadata.deletionTimestamp ?? item.status?.nextDisk ?? item.status?.reservedBy) === undefined
@@ -22,13 +22,13 @@ export function isDroppable(item: TrashItem): boolean {
 }
 
 /** Returns the droppable items that share their space with a new disk on this member. */
-export function listDroppable(
+export function listEvictableTrashItems(
   items: readonly TrashItem[],
   pool: string,
   member: string | undefined,
 ): readonly TrashItem[] {
   return items.filter(
-    (one) => one.spec.pool === pool && (one.spec.member ?? member) === member && isDroppable(one),
+    (one) => one.spec.pool === pool && (one.spec.member ?? member) === member && isTrashItemEvictable(one),
   );
 }
 
@@ -37,7 +37,7 @@ export function sumItemBytes(items: readonly TrashItem[]): number {
 }
 
 /** Returns the oldest items of each namespace whose items are too large as objects. */
-export function listSurplus(items: readonly TrashItem[]): readonly TrashItem[] {
+export function listTrashItemsOverLimit(items: readonly TrashItem[]): readonly TrashItem[] {
   return [...groupByNamespace(items).values()].flatMap((group) => {
     let bytes = 0;
     return group.toReversed().filter(({ spec }) => (bytes += JSON.stringify(spec).length) > maxObjectBytes);
@@ -48,7 +48,7 @@ export function listSurplus(items: readonly TrashItem[]): readonly TrashItem[] {
  * Returns the items to drop for this many bytes, or all if they have fewer. The next one is always the oldest of the
  * namespace that is furthest over its quota, or else of the one that has most. Those that turn out unnecessary are spared.
  */
-export function chooseDrops(
+export function chooseTrashItemsToEvict(
   items: readonly TrashItem[],
   neededBytes: number,
   quotas: readonly StorageQuota[],

@@ -19,7 +19,7 @@ export function readRetentionHours(cluster: Cluster | undefined): number {
 }
 
 /** The disk's present name in its pool. */
-export function readTrashDisk({ spec, status }: TrashItem): string {
+export function readTrashDiskName({ spec, status }: TrashItem): string {
   return status?.disk ?? spec.disk;
 }
 
@@ -47,7 +47,7 @@ export function readManifest({ spec }: TrashItem): Instance | StorageVolume {
 }
 
 /** Returns how long the disk was in use. An item of release 0.4.0 counts from the creation of its object. */
-export function readUseMs(item: TrashItem): number {
+export function readDiskLifetimeMs(item: TrashItem): number {
   const { erasedAt, inUseSince = readManifest(item).metadata.creationTimestamp ?? erasedAt } = item.spec;
   return Math.max(0, Date.parse(erasedAt) - Date.parse(inUseSince));
 }

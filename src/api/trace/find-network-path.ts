@@ -2,8 +2,8 @@ import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { networkSettings } from '../defaults.ts';
 import type { Network } from '../generated/network.ts';
 import { arePeers, hasTunnels, spansMembers } from '../network/network.ts';
-import { hasPolicies } from '../policy/compile-policy.ts';
-import type { TraceNic } from './trace-world.ts';
+import { supportsAclsAndForwards } from '../policy/compile-policy.ts';
+import type { TraceNic } from './trace-inputs.ts';
 
 export interface TraceStep {
   /** Where this step of the packet's path happens: an instance, a member, a network or a forward. */
@@ -51,7 +51,7 @@ function findBorder(from: TraceNic, to: TraceNic): TraceStep | undefined {
   const closed = both.find(({ network }) => network.spec.namespaces !== undefined);
   const isUplink =
     from.network.spec.ovn?.uplink === nameOf(to) || to.network.spec.ovn?.uplink === nameOf(from);
-  if (closed === undefined || isUplink || !both.every(({ network }) => hasPolicies(network)))
+  if (closed === undefined || isUplink || !both.every(({ network }) => supportsAclsAndForwards(network)))
     return undefined;
   const guard = both.find(({ network }) => network.spec.type === 'ovn') ?? from;
   const what = `does not route between ${nameOf(from)} and ${nameOf(to)}: ${nameOf(closed)} is private, and they are not peers`;
@@ -67,7 +67,7 @@ function cross(from: TraceNic, to: TraceNic): readonly TraceStep[] {
   const { network, member } = to;
   const { type } = network.spec;
   const place = `network ${nameOf(to)}`;
-  if (!hasPolicies(network)) return [{ place, what: `passes it to the hosts' network (${type})` }];
+  if (!supportsAclsAndForwards(network)) return [{ place, what: `passes it to the hosts' network (${type})` }];
   if (from.member === member) {
     return from.isIsolated && to.isIsolated && from.id !== to.id
       ? [{ place, what: 'drops traffic between two isolated NICs', end: 'dropped' }]
@@ -95,7 +95,7 @@ function changeMembers(from: TraceNic, { network, member }: TraceNic): TraceStep
 
 function leave(from: TraceNic, source: string): NetworkPath {
   const { network, member } = from;
-  if (!hasPolicies(network)) return { source, steps: cross(from, from) };
+  if (!supportsAclsAndForwards(network)) return { source, steps: cross(from, from) };
   const { hasNat, natAddress, routing } = familySettings(network, source);
   if (!routing) return { source, steps: [unrouted(from)] };
   if (network.spec.type === 'ovn') return leaveOvn(from, source);
@@ -130,7 +130,7 @@ function addressField(address: string): 'ipv4Address' | 'ipv6Address' {
 
 function enter(to: TraceNic, { source, isForwarded }: Journey): readonly TraceStep[] {
   const { type, ovn } = to.network.spec;
-  if (!hasPolicies(to.network)) return cross(to, to);
+  if (!supportsAclsAndForwards(to.network)) return cross(to, to);
   const place = routerOf(to);
   if (isForwarded) return [{ place, what: `routes it into ${nameOf(to)}` }];
   if (!familySettings(to.network, source).routing) return [unrouted(to)];

@@ -1,11 +1,11 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { admitsNamespace, describeNotAdmitted, spansMembers } from '../network/network.ts';
-import { sourcesOfNetwork, compilePolicy, hasPolicies } from '../policy/compile-policy.ts';
+import { sourcesOfNetwork, compilePolicy, supportsAclsAndForwards } from '../policy/compile-policy.ts';
 import type { Direction } from '../policy/compiled-policy.ts';
 import { compileForwards } from '../policy/forwards.ts';
 import { evaluatePacket, type Packet } from '../policy/evaluate-packet.ts';
 import { findNetworkPath, type TraceStep } from './find-network-path.ts';
-import type { TraceNic, TraceWorld } from './trace-world.ts';
+import type { TraceNic, TraceInputs } from './trace-inputs.ts';
 
 /** The steps of a packet, up to the one that ends its path, if any. */
 export type Trace = readonly TraceStep[];
@@ -22,7 +22,7 @@ interface Leg {
  * that are not given are looked up by the packet's addresses, and an address without a NIC is outside the cluster.
  */
 export function tracePacket(
-  world: TraceWorld,
+  world: TraceInputs,
   packet: Packet,
   given: { readonly from?: TraceNic | undefined; readonly to?: TraceNic | undefined } = {},
 ): readonly Trace[] {
@@ -36,7 +36,7 @@ export function tracePacket(
   });
 }
 
-function traceLeg(world: TraceWorld, from: TraceNic | undefined, { to, packet, step }: Leg): Trace {
+function traceLeg(world: TraceInputs, from: TraceNic | undefined, { to, packet, step }: Leg): Trace {
   const { source, steps } = findNetworkPath({
     from,
     to,
@@ -74,7 +74,7 @@ function arrive(to: TraceNic | undefined, { destination }: Packet): TraceStep {
 }
 
 /** Handles a destination that is in one of the cluster's subnets but belongs to no NIC. */
-function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly TraceStep[] {
+function findNobody({ networks }: TraceInputs, { destination }: Packet): readonly TraceStep[] {
   const subnetsOf = ({ status }: (typeof networks)[number]) => [
     status?.ipv4Address ?? '',
     status?.ipv6Address ?? '',
@@ -96,13 +96,13 @@ function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly
 }
 
 function evaluate(
-  world: TraceWorld,
+  world: TraceInputs,
   nic: TraceNic,
   direction: Direction,
   packet: Packet,
 ): readonly TraceStep[] {
   const { network, member } = nic;
-  if (!hasPolicies(network)) return [];
+  if (!supportsAclsAndForwards(network)) return [];
   const nics = world.nics.filter(
     (one) => one.network === network && (spansMembers(network) || one.member === member),
   );
@@ -119,7 +119,7 @@ function evaluate(
 }
 
 function findForwarded(
-  world: TraceWorld,
+  world: TraceInputs,
   packet: Packet,
   from: TraceNic | undefined,
 ): readonly Leg[] | undefined {
@@ -153,7 +153,7 @@ function findForwarded(
 }
 
 /** If each member has its own bridge, several NICs may have the address. The one on the sender's member is preferred. */
-function findNic({ nics }: TraceWorld, address: string, from?: TraceNic): TraceNic | undefined {
+function findNic({ nics }: TraceInputs, address: string, from?: TraceNic): TraceNic | undefined {
   const holders = nics.filter((nic) =>
     [...nic.addresses, ...nic.otherAddresses].some((one) => containsSubnet(one, address)),
   );

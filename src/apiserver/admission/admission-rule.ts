@@ -6,11 +6,11 @@ import type { Exchange } from '../http/exchange.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { PolicyCache } from '../authz/policy-cache.ts';
 import type { OwnershipIndex } from '../builtin-controllers/ownership-index.ts';
-import type { OwnerLimits } from '../flow/owner-limits.ts';
+import type { TenantWriteLimits } from '../flow/tenant-write-limits.ts';
 import type { HideHostPaths } from '../hide-host-paths.ts';
 import type { Quotas } from '../quota/quotas.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
-import type { ObjectPlace } from '../registry/storage-key.ts';
+import type { NamespacedName } from '../registry/storage-key.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
@@ -22,16 +22,16 @@ export interface WriteDeps {
   readonly authorizer: Authorizer;
   readonly policies: PolicyCache;
   readonly quotas: Quotas;
-  readonly ownerLimits: OwnerLimits;
+  readonly ownerLimits: TenantWriteLimits;
   /** Finds what a deletion takes with it. Absent without an audit log. */
   readonly ownership?: OwnershipIndex | undefined;
   /** Absent in a plan, which stores nothing. */
   readonly hideHostPaths?: HideHostPaths | undefined;
-  readonly forecastWrite?: ForecastWrite | undefined;
+  readonly forecastWrite?: PredictWriteWarnings | undefined;
 }
 
 /** Returns the Warnings of a write that has passed admission and is not committed yet. Never rejects. */
-export type ForecastWrite = (deps: WriteDeps, user: User, write: PendingWrite) => Promise<readonly string[]>;
+export type PredictWriteWarnings = (deps: WriteDeps, user: User, write: PendingWrite) => Promise<readonly string[]>;
 
 export interface PendingWrite {
   /** Absent for the server's own writes. */
@@ -45,7 +45,7 @@ export interface PendingWrite {
 export interface AdmissionRequest {
   readonly operation: 'create' | 'delete' | 'update';
   readonly kind: ResourceKind;
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly subresource?: string | undefined;
   readonly user: User;
   /** The object to store. Absent on delete. */
@@ -61,7 +61,7 @@ export type ObjectRule = (
   },
 ) => undefined;
 
-export interface Admitted {
+export interface AdmissionResult {
   /** Replaces the request's `object`. */
   readonly object?: JsonObject;
   /** Preconditions of the commit. The write is retried if one fails. */
@@ -74,4 +74,4 @@ export interface Admitted {
  * A rule that also reads other objects. It throws to reject the write, or returns its additions. It reads this member's
  * cache, which may lag, so anything that must not be raced belongs in `conditions`.
  */
-export type AdmissionRule = (request: AdmissionRequest, deps: WriteDeps) => Admitted | undefined;
+export type AdmissionRule = (request: AdmissionRequest, deps: WriteDeps) => AdmissionResult | undefined;

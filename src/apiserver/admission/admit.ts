@@ -3,13 +3,13 @@ import { musterGroup } from '../../api/meta.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { AdmissionRequest, AdmissionRule, Admitted, ObjectRule, WriteDeps } from './admission-rule.ts';
+import type { AdmissionRequest, AdmissionRule, AdmissionResult, ObjectRule, WriteDeps } from './admission-rule.ts';
 import { admitAttachments } from './attachments.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitClaim } from './claim.ts';
-import { admitDefinition } from './definition.ts';
+import { admitCrd } from './definition.ts';
 import { admitDevices } from './devices.ts';
 import { admitNewSnapshot, admitPlacedInstance } from './early-finalizers.ts';
 import { admitEvacuation } from './evacuation.ts';
@@ -22,41 +22,41 @@ import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
-import { admitMarks } from './marks.ts';
+import { admitReservedMetadata } from './marks.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
 import { admitMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitAcl, admitListedAcls, admitSharedAcl } from './network-acl.ts';
-import { admitNotifier, admitOwnEvent } from './notifier.ts';
+import { admitNotifier, admitSystemEvent } from './notifier.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
-import { admitPolicy } from './policy.ts';
+import { admitRbacWrite } from './policy.ts';
 import { admitProfileLimits } from './profile-limits.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitReferences } from './references.ts';
 import { admitRename } from './rename.ts';
 import { admitFailoverTarget, admitReplica, admitReplicaMode } from './replica.ts';
-import { admitReports } from './reports.ts';
+import { admitStatusAndFinalizers } from './reports.ts';
 import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
-import { admitEphemeral, admitSettingTexts } from './settings.ts';
+import { admitEphemeral, admitSettingSyntax } from './settings.ts';
 import { admitSharing } from './sharing.ts';
 import {
   admitSnapshotRename,
   admitSnapshotSettings,
   admitSpecRestore,
-  admitVolumeParts,
+  admitCapturedVolumes,
 } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTemplateVersion } from './template-version.ts';
 import { admitTrashItem } from './trash-item.ts';
-import { admitUnaccepted } from './unaccepted.ts';
-import { admitFinish } from './upgrade-hold.ts';
+import { markUnacceptedSettings } from './unaccepted.ts';
+import { admitFinishUpgrade } from './upgrade-hold.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
@@ -72,11 +72,11 @@ const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
   throw forbiddenWrite(kind, place.name, problem);
 };
 
-export const objectRules: readonly ObjectRule[] = [admitSettingTexts, admitVolumeSchedule, admitVolumeSize];
+export const objectRules: readonly ObjectRule[] = [admitSettingSyntax, admitVolumeSchedule, admitVolumeSize];
 
 const rules: readonly AdmissionRule[] = [
   admitMemberScope,
-  admitReports,
+  admitStatusAndFinalizers,
   admitStateChange,
   admitSettings,
   admitFeatureLevel,
@@ -97,8 +97,8 @@ const rules: readonly AdmissionRule[] = [
   admitRepeatedRequest,
   admitClaim,
   admitOperation,
-  admitDefinition,
-  admitPolicy,
+  admitCrd,
+  admitRbacWrite,
   admitIdentity,
   admitLink,
   admitSession,
@@ -111,13 +111,13 @@ const rules: readonly AdmissionRule[] = [
   admitSystemSnapshot,
   admitSnapshotSettings,
   admitSpecRestore,
-  admitVolumeParts,
+  admitCapturedVolumes,
   admitNotifier,
-  admitOwnEvent,
+  admitSystemEvent,
   admitMessages,
   admitOwnership,
   admitSharing,
-  admitMarks,
+  admitReservedMetadata,
   admitMemberChange,
   admitEvacuation,
   admitWitnessRole,
@@ -127,7 +127,7 @@ const rules: readonly AdmissionRule[] = [
   admitBootAfter,
   admitEncryption,
   admitShutdown,
-  admitFinish,
+  admitFinishUpgrade,
   admitDevices,
   admitAcl,
   admitSharedAcl,
@@ -136,7 +136,7 @@ const rules: readonly AdmissionRule[] = [
   admitProfileLimits,
   admitReferences,
   admitRequestedBy,
-  admitUnaccepted,
+  markUnacceptedSettings,
   ...objectRules,
   admitEphemeral,
   admitRestriction,
@@ -153,7 +153,7 @@ const rules: readonly AdmissionRule[] = [
 export function admitWrite(
   request: AdmissionRequest & { readonly object: JsonObject },
   deps: WriteDeps,
-): Required<Admitted> {
+): Required<AdmissionResult> {
   let current = request;
   const conditions: Condition[] = [];
   const companions: WriteOperation[] = [];

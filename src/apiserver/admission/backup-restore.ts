@@ -4,7 +4,7 @@ import { backupRestores } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, restoreFinalizer, systemNamespace } from '../../api/names.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -24,12 +24,12 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const { metadata, spec } = after;
   // A restore assigns members and supplies disks in any namespace.
   for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
-    checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
+    requirePermission(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
   const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
   if (spec.of === undefined) return { object: { ...after, metadata: { ...metadata, finalizers } } };
   if (!user.groups.includes(controllersGroup)) {
     // Require read access to the system Secrets: they hold the key to the cluster's backups, or a client's uploaded objects.
-    checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
+    requirePermission(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
     if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
   }
   const { name, groups } = spec.user ?? user;

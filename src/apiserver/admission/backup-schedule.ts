@@ -3,7 +3,7 @@ import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -15,7 +15,7 @@ const prefix = storagePrefix(musterGroup, backupSchedules.plural);
  */
 export const admitBackupSchedule: AdmissionRule = ({ kind, place, object, user }, { authorizer }) => {
   if (kind.prefix !== prefix || object === undefined) return undefined;
-  checkRight(authorizer, user, { verb: 'get', path: backupPath });
+  requirePermission(authorizer, user, { verb: 'get', path: backupPath });
   const { spec } = object as unknown as BackupSchedule; // validated before admission
   for (const [field, schedule = ''] of [
     ['spec.schedule', spec.schedule],

@@ -3,10 +3,10 @@ import {
   readMemoryPercent,
   totalMemoryBytes,
   allocatableOf,
-  bookingSettings,
-  excessOf,
+  overcommitSettings,
+  overcommitExcessOf,
 } from '../../api/placement/allocatable.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   clusters,
@@ -21,17 +21,17 @@ import { musterGroup } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import {
-  claimOfInstance,
-  claimOfVolume,
+  reservationOfInstance,
+  reservationOfVolume,
   Reservations,
-  type Claim,
+  type Reservation,
 } from '../../api/placement/reservations.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { mentions } from '../builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { ObjectPlace } from '../registry/storage-key.ts';
+import type { NamespacedName } from '../registry/storage-key.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
@@ -66,7 +66,7 @@ export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subr
   if (raises.length === 0) return undefined;
   const reservations = new Reservations();
   for (const instance of listCounted(raises, store, after)) reservations.count(readClaim(instance, after), 1);
-  for (const volume of after.list(storageVolumes)) reservations.count(claimOfVolume(volume), 1);
+  for (const volume of after.list(storageVolumes)) reservations.count(reservationOfVolume(volume), 1);
   for (const raise of raises) {
     const lack = findLack(raise, reservations, after);
     if (lack !== undefined)
@@ -89,7 +89,7 @@ function listCounted(raises: readonly Raise[], store: StoreReader, view: StoreVi
   const marks = [...new Set(raises.map(({ member }) => JSON.stringify(member)))];
   return store
     .range(instancePrefix)
-    .entries.filter((entry) => marks.some((mark) => mentions(entry, mark)))
+    .entries.filter((entry) => marks.some((mark) => storedBytesInclude(entry, mark)))
     .flatMap(({ key }) => view.get(instances, parseKey(key.slice(instancePrefix.length))) ?? []);
 }
 
@@ -106,17 +106,17 @@ function pickDemanding(object: JsonObject | undefined): readonly unknown[] {
 }
 
 /** Returns the claims that may depend on the object, in the same order before and after its change. */
-function listConcerned(view: StoreView, plural: string, place: ObjectPlace): readonly Claim[] {
+function listConcerned(view: StoreView, plural: string, place: NamespacedName): readonly Reservation[] {
   if (plural === profiles.plural)
     return view.list(instances, place.namespace).map((one) => readClaim(one, view));
   const instance = plural === instances.plural ? view.get(instances, place) : undefined;
   const volume = plural === storageVolumes.plural ? view.get(storageVolumes, place) : undefined;
-  return [instance && readClaim(instance, view), volume && claimOfVolume(volume)].filter(
+  return [instance && readClaim(instance, view), volume && reservationOfVolume(volume)].filter(
     (claim) => claim !== undefined,
   );
 }
 
-function findRaises(before: readonly Claim[], after: readonly Claim[]): readonly Raise[] {
+function findRaises(before: readonly Reservation[], after: readonly Reservation[]): readonly Raise[] {
   const raises = after.flatMap(({ member, demand }, index) =>
     member === undefined
       ? []
@@ -129,7 +129,7 @@ function findRaises(before: readonly Claim[], after: readonly Claim[]): readonly
 
 function findLack(raise: Raise, reservations: Reservations, view: StoreView): string | undefined {
   const { member, measure, pool } = raise;
-  const settings = bookingSettings(view.get(clusters, { name: clusterName })?.spec?.placement);
+  const settings = overcommitSettings(view.get(clusters, { name: clusterName })?.spec?.placement);
   const { reserved, allocatable } =
     measure === 'diskBytes'
       ? measurePool(raise, reservations, view)
@@ -137,7 +137,7 @@ function findLack(raise: Raise, reservations: Reservations, view: StoreView): st
           reserved: reservations.on(member)[measure],
           allocatable: allocatableOf(view.get(members, { name: member }))[measure],
         };
-  const lack = Math.ceil(excessOf(reserved, allocatable, settings[settingOf[measure]]));
+  const lack = Math.ceil(overcommitExcessOf(reserved, allocatable, settings[settingOf[measure]]));
   // Zero allocatable means that the member has not reported its capacity yet.
   if (allocatable === 0 || lack <= 0) return undefined;
   if (measure === 'cpus') return `${lack} ${lack === 1 ? 'CPU' : 'CPUs'}`;
@@ -153,9 +153,9 @@ function measurePool({ member, pool }: Raise, reservations: Reservations, view: 
   };
 }
 
-function readClaim(instance: Instance, { get }: StoreView): Claim {
-  const expanded = expandPresent(instance, (name) => get(profiles, { ...instance.metadata, name }));
+function readClaim(instance: Instance, { get }: StoreView): Reservation {
+  const expanded = expandWithExistingProfiles(instance, (name) => get(profiles, { ...instance.metadata, name }));
   const name = instance.status?.member;
   const hasPercent = name !== undefined && readMemoryPercent(expanded.resources.memory) !== undefined;
-  return claimOfInstance(instance, expanded, hasPercent ? totalMemoryBytes(get(members, { name })) : 0);
+  return reservationOfInstance(instance, expanded, hasPercent ? totalMemoryBytes(get(members, { name })) : 0);
 }

@@ -4,11 +4,11 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusters, operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
 import { adoptionHold } from '../../api/instance/adoption.ts';
-import { findClaim, findOverwrite, isFinalClaim, isMoveClaim, type Claim } from '../../api/instance/claim.ts';
+import { findDisruptionClaim, findBackupRestoreClaim, claimRemovesInstance, isMoveClaim, type DisruptionClaim } from '../../api/instance/claim.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { clusterName, controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
-import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { conflict } from '../registry/refusals.ts';
@@ -21,7 +21,7 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   const before = stored as unknown as Instance; // validated before admission
   const after = object as unknown as Instance; // validated before admission
   if (before.metadata.deletionTimestamp !== undefined) return undefined;
-  const held = findClaim(before);
+  const held = findDisruptionClaim(before);
   const field = held && findRefusedField(before, after, held);
   if (held !== undefined && field !== undefined)
     throw conflict(kind, place.name, `spec.${field} cannot be set while it is claimed by ${held.holder}`);
@@ -30,10 +30,10 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   const problem = isRollout ? undefined : findStrandingMove(before, after, viewStore(store));
   if (problem !== undefined) throw conflict(kind, place.name, problem);
 
-  const claim = findClaim(after);
+  const claim = findDisruptionClaim(after);
   const shown = after.status?.claim;
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
-  if (isShown || findOverwrite(after) !== undefined) return undefined;
+  if (isShown || findBackupRestoreClaim(after) !== undefined) return undefined;
   const view = viewStore(store);
   // Omit `status.claim` below its feature level, because an older member would not remove it when the disruption ends.
   if (!hasFeature(view.get(clusters, { name: clusterName })?.status, 'claims')) return undefined;
@@ -43,12 +43,12 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
 };
 
 /** A hold takes effect at once. A restore or rebuild would be lost with the instance, or erase what the holder writes. */
-function findRefusedField(before: Instance, after: Instance, held: Claim): string | undefined {
+function findRefusedField(before: Instance, after: Instance, held: DisruptionClaim): string | undefined {
   const { hold } = before.spec;
   if (hold === undefined && after.spec.hold !== undefined) return 'hold';
-  if (!isFinalClaim(held) && findOverwrite(before) === undefined) return undefined;
+  if (!claimRemovesInstance(held) && findBackupRestoreClaim(before) === undefined) return undefined;
   if (hold === adoptionHold || (hold !== undefined && after.spec.hold === undefined)) return undefined;
-  const { rebuild, restore } = findDueRequests(after);
+  const { rebuild, restore } = findPendingDiskRequests(after);
   if (rebuild !== undefined && rebuild !== before.spec.rebuild) return 'rebuild';
   // Allow the restores of the Transfer that holds the copy, which delivers each new disk through `spec.restore`.
   const isOfHolder = hold !== undefined && restore?.snapshot.includes('.transfer-') === true;
@@ -74,7 +74,7 @@ function findStrandingMove(before: Instance, after: Instance, view: StoreView): 
   );
 }
 
-function publish(claim: Claim, instance: Instance, view: StoreView, nowMs: number): Claim {
+function publish(claim: DisruptionClaim, instance: Instance, view: StoreView, nowMs: number): DisruptionClaim {
   const { metadata, spec, status } = instance;
   const since = formatTimestamp(nowMs);
   if (isMoveClaim(claim)) return { ...claim, since, deadline: formatTimestamp(nowMs + longestDiskWorkMs) };

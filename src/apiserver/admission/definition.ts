@@ -12,18 +12,18 @@ import type { Definition, DefinitionNames } from '../schema/definition/definitio
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
-export const definitionFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
+export const crdFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
  * Evaluates a CRD during the write: its names are accepted or rejected, and it is served as soon as it is stored. Clients
  * therefore never see a CRD with an unevaluated status, even after a write to its status.
  */
-export const admitDefinition: AdmissionRule = (request, deps) => {
+export const admitCrd: AdmissionRule = (request, deps) => {
   refuseForTerminating(request);
   const { kind, operation, object } = request;
   if (kind.prefix !== definitionPrefix || object === undefined) return undefined;
   const finalized = operation === 'create' ? withFinalizer(object) : object;
-  return { object: { ...finalized, status: evaluateDefinition(finalized, deps) } };
+  return { object: { ...finalized, status: computeCrdStatus(finalized, deps) } };
 };
 
 function refuseForTerminating({ kind, operation }: AdmissionRequest): void {
@@ -34,12 +34,12 @@ function refuseForTerminating({ kind, operation }: AdmissionRequest): void {
 
 function withFinalizer(object: JsonObject): JsonObject {
   const metadata = metadataOf(object);
-  const others = (metadata.finalizers ?? []).filter((name) => name !== definitionFinalizer);
-  return withMetadata(object, { ...metadata, finalizers: [...others, definitionFinalizer] });
+  const others = (metadata.finalizers ?? []).filter((name) => name !== crdFinalizer);
+  return withMetadata(object, { ...metadata, finalizers: [...others, crdFinalizer] });
 }
 
 /** Returns the status of a CRD, given the other stored CRDs. */
-export function evaluateDefinition(
+export function computeCrdStatus(
   object: JsonObject,
   { store, clock }: Pick<WriteDeps, 'clock' | 'store'>,
 ): JsonObject {

@@ -13,12 +13,12 @@ import {
   findReferences,
   isDependency,
   listReferringKinds,
-  type Referent,
+  type ReferenceTarget,
   type Referrer,
   resourceOfKind,
 } from '../../api/references/find-references.ts';
 import { asText, type JsonObject } from '../../base/json-object.ts';
-import { quoteText } from '../../base/plain-line.ts';
+import { quoteText } from '../../base/sanitize-line.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
@@ -27,7 +27,7 @@ import { nameReferrers, listReferrers } from './referrers.ts';
 import { viewStore } from './store-view.ts';
 
 /** Whether the writer may get an object. A Warning tells nothing of the others. */
-export type MayGet = (target: Referent) => boolean;
+export type MayGet = (target: ReferenceTarget) => boolean;
 
 const maxWarnings = 5;
 const consequences = new Map([
@@ -60,7 +60,7 @@ function warnOfMissing(
   { object, stored }: PendingWrite,
   mayGet: MayGet,
 ): readonly string[] {
-  const exists = (target: Referent): boolean =>
+  const exists = (target: ReferenceTarget): boolean =>
     store.get(storageKey(prefixOf(resourceOfKind(target.kind)), target)) !== undefined;
   const describe = (of: JsonObject): readonly string[] =>
     findReferences(of as unknown as Referrer, isDependency) // validated before admission

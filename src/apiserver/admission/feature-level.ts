@@ -31,7 +31,7 @@ import {
   trashItems,
 } from '../../api/generated/resources.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
-import { heirAnnotation } from '../../api/link/failover.ts';
+import { failoverTargetAnnotation } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, imageBytesResource } from '../../api/names.ts';
@@ -111,7 +111,7 @@ export const gatedFields: readonly GatedField[] = [
   [2, storageVolumes, 'spec', 'hold'],
   [2, snapshots, 'spec', 'from'],
   [2, namespaces, 'metadata', 'labels', replicaModeLabel],
-  [2, namespaces, 'metadata', 'annotations', heirAnnotation],
+  [2, namespaces, 'metadata', 'annotations', failoverTargetAnnotation],
   [2, clusterLinks, 'spec', 'failover'],
   [2, transfers],
   [2, replicators],

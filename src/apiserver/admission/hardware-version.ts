@@ -1,7 +1,7 @@
 import { lacksFeature } from '../../api/cluster/features.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { clusters, images, instances, snapshots } from '../../api/generated/resources.ts';
-import { namesWindows, newestHardwareVersion } from '../../api/instance/machines.ts';
+import { isWindowsOs, newestHardwareVersion } from '../../api/instance/machines.ts';
 import { clusterName } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
@@ -35,7 +35,7 @@ export const admitGuestOS: AdmissionRule = ({ kind, place, object, stored }, { s
 };
 
 function hasWindowsImage(view: StoreView, namespace: string, { image: name = '' }: InstanceSpec): boolean {
-  return namesWindows(view.get(images, { namespace, name })?.status?.properties?.['os']);
+  return isWindowsOs(view.get(images, { namespace, name })?.status?.properties?.['os']);
 }
 
 function chooseVersion(view: StoreView, namespace: string, spec: InstanceSpec): number | undefined {

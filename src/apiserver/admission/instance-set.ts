@@ -6,7 +6,7 @@ import { buildReplica, buildVolumes, nameReplica } from '../../api/instance/inst
 import { rolloutSettings } from '../../api/instance/rollout.ts';
 import { musterGroup, musterVersion, type KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { instanceSetPrefix } from '../quota/prefixes.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
@@ -51,7 +51,7 @@ function checkMayRollOut(
   set: InstanceSet,
 ): void {
   const need = (verb: string, { plural }: Pick<Resource<KubernetesObject>, 'plural'>): void =>
-    checkRight(authorizer, user, {
+    requirePermission(authorizer, user, {
       verb,
       group: musterGroup,
       resource: plural,
@@ -71,7 +71,7 @@ function checkMayRestart(
 ): void {
   const patch = { verb: 'patch', group: musterGroup, resource: instances.plural, namespace };
   if (!authorizer.decide(user, { ...patch, subresource: 'state' }).isAllowed)
-    checkRight(authorizer, user, patch);
+    requirePermission(authorizer, user, patch);
 }
 
 /** Surge replicas are numbered after the others. */

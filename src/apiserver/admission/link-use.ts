@@ -7,13 +7,13 @@ import type { Transfer } from '../../api/generated/transfer.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { transferLabel, transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import type { AdmissionRequest, AdmissionRule, Admitted, WriteDeps } from './admission-rule.ts';
+import type { AdmissionRequest, AdmissionRule, AdmissionResult, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import { checkMayTakeOut } from './restriction.ts';
+import { checkDisksMayLeaveNamespace } from './restriction.ts';
 
 /** On a Snapshot that a linked cluster created: the name of the link. */
 const takenForAnnotation = 'muster.dev/taken-for';
@@ -64,7 +64,7 @@ function isForFetching({ metadata, spec }: Snapshot): boolean {
   );
 }
 
-function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | undefined {
+function admitFetch(request: AdmissionRequest, deps: WriteDeps): AdmissionResult | undefined {
   const { object, user, kind, place } = request;
   const { spec } = object as unknown as Snapshot; // validated before admission
   if (spec.from === undefined) return undefined;
@@ -74,7 +74,7 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
       throw forbiddenWrite(kind, place.name, 'spec.from.namespace cannot be used with a linked cluster');
     // The transfer user is exempt, because a restore of the cluster's backup recreates such snapshots.
     if (user.name !== transferUser)
-      checkRight(deps.authorizer, user, {
+      requirePermission(deps.authorizer, user, {
         verb: 'get',
         group: musterGroup,
         resource: snapshots.plural,
@@ -98,7 +98,7 @@ function admitTransfer(request: AdmissionRequest, deps: WriteDeps): void {
   if (targetNamespace === undefined) checkUse(request, deps, from ?? to ?? '');
   else {
     checkRights({ ...request, place: { ...request.place, namespace: targetNamespace } }, deps, toReceive);
-    if (targetNamespace !== request.place.namespace) checkMayTakeOut(request, deps);
+    if (targetNamespace !== request.place.namespace) checkDisksMayLeaveNamespace(request, deps);
   }
   checkRights(request, deps, from === undefined ? toSend : toReceive);
   if (from === undefined && mode === 'Move') checkRights(request, deps, toGiveAway);
@@ -138,7 +138,7 @@ const toReceive: readonly Right[] = [...onDisks('create', 'patch'), ['create', '
 const toGiveAway = onDisks('delete');
 
 function checkUse({ user }: AdmissionRequest, { authorizer }: WriteDeps, name: string): void {
-  checkRight(authorizer, user, { verb: 'use', group: musterGroup, resource: clusterLinks.plural, name });
+  requirePermission(authorizer, user, { verb: 'use', group: musterGroup, resource: clusterLinks.plural, name });
 }
 
 function checkRights(
@@ -148,6 +148,6 @@ function checkRights(
 ): void {
   for (const [verb, resource, subresource] of rights) {
     const part = subresource === undefined ? {} : { subresource };
-    checkRight(authorizer, user, { verb, group: musterGroup, resource, namespace, ...part });
+    requirePermission(authorizer, user, { verb, group: musterGroup, resource, namespace, ...part });
   }
 }

@@ -4,11 +4,11 @@ import { identities } from '../../api/generated/resources.ts';
 import { listFingerprints, parseCertificate } from '../../api/access/trusted-certificate.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { isAnswering, linkUserName } from '../../api/link/link.ts';
+import { acceptsInboundRequests, linkUserName } from '../../api/link/link.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { groupsOf } from '../authn/identities.ts';
 import { checkMayActAs } from '../authn/impersonation.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { accountNameOf } from '../schema/builtin/secret.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -63,11 +63,11 @@ export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, 
   // A longer expiry can revive an expired token, which grants all of the link's groups.
   const isOffered = (stored as ClusterLink | undefined)?.spec.tokenExpiry !== tokenExpiry;
   const added = groupsOf(object).filter((one) => isOffered || !before.includes(one));
-  if (isAnswering(link) && (stored === undefined || isOffered || added.length > 0)) {
+  if (acceptsInboundRequests(link) && (stored === undefined || isOffered || added.length > 0)) {
     checkMayActAs(user, { name: linkUserName(place.name), groups: added }, authorizer);
   }
   if (stored === undefined && name !== undefined) {
-    checkRight(authorizer, user, {
+    requirePermission(authorizer, user, {
       verb: 'get',
       group: '',
       resource: 'secrets',
@@ -93,6 +93,6 @@ export const admitTokenSecret: AdmissionRule = ({ kind, place, user, object, sto
   if (name === undefined || (stored !== undefined && accountNameOf(stored) === name)) return undefined;
   const { namespace = '' } = place;
   const account = { group: '', resource: 'serviceaccounts', subresource: 'token', namespace, name };
-  checkRight(deps.authorizer, user, { verb: 'create', ...account });
+  requirePermission(deps.authorizer, user, { verb: 'create', ...account });
   return undefined;
 };

@@ -1,4 +1,4 @@
-import { isRestoreFinished, restoredByAnnotation, restoreExtra } from '../../api/cluster/backup.ts';
+import { isRestoreFinished, restoredByAnnotation, restoreUserExtraKey } from '../../api/cluster/backup.ts';
 import { markRules } from '../../api/generated/marks.ts';
 import {
   backupRestores,
@@ -9,7 +9,7 @@ import {
 } from '../../api/generated/resources.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { standbySinceAnnotation, transferUser } from '../../api/link/replica.ts';
-import type { MarkGuard } from '../../api/marks/mark-rules.ts';
+import type { MetadataKeyWriteGuard } from '../../api/marks/metadata-key-rules.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -20,7 +20,7 @@ import { viewStore } from './store-view.ts';
 
 interface MarkChange {
   readonly key: string;
-  readonly guard: MarkGuard;
+  readonly guard: MetadataKeyWriteGuard;
   /** Absent if the mark is removed. */
   readonly value: string | undefined;
 }
@@ -31,14 +31,14 @@ const guarded = [...markRules].filter(([, { guard }]) => guard !== 'writer');
  * Controllers recognize and delete objects by some labels, annotations and fields, with their own permissions. This rule keeps
  * a user from borrowing those permissions. An unchanged value always passes.
  */
-export const admitMarks: AdmissionRule = (request, deps) => {
+export const admitReservedMetadata: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored, subresource, user } = request;
   if (object === undefined || subresource !== undefined) return undefined;
   const changes = listChanges(request, object);
   const field = stored && findDeletingField(request, stored, object);
   if (changes.length === 0 && field === undefined) return undefined;
   // Exempt users with the verb `restore`, who can forge a whole object anyway, and BackupRestores, which act as a user.
-  if (may(request, deps, 'restore', undefined) || user.extra?.[restoreExtra] !== undefined) return undefined;
+  if (may(request, deps, 'restore', undefined) || user.extra?.[restoreUserExtraKey] !== undefined) return undefined;
   const problem =
     changes.map((change) => findProblem(request, deps, change)).find((one) => one !== undefined) ??
     (field === undefined ? undefined : requireDeleter(request, deps, field));
@@ -62,7 +62,7 @@ function findProblem(
   { key, guard, value }: MarkChange,
 ): string | undefined {
   const { stored, user } = request;
-  // `admitUnaccepted` puts such a mark back, so that a tenant can still replace its object from a file.
+  // `markUnacceptedSettings` puts such a mark back, so that a tenant can still replace its object from a file.
   if (guard === 'administrator') return undefined;
   if (value === undefined && guard !== 'keeper') return undefined;
   const isTransfer = user.name === transferUser || linkOfUser(user.name) !== undefined;

@@ -1,10 +1,10 @@
 import { configMaps } from '../../api/builtin.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { cephDisks, clusters, members, networks, storagePools } from '../../api/generated/resources.ts';
-import { listDiscards } from '../../api/healing/strays.ts';
+import { listStrayIdsToDiscard } from '../../api/healing/strays.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { cloudNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { cloudObjectNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -16,8 +16,8 @@ const memberPrefix = storagePrefix(musterGroup, members.plural);
 const removalRights = (name: string) => [
   { verb: 'delete', resource: members.plural, name },
   { verb: 'delete', resource: cephDisks.plural },
-  { verb: 'patch', resource: storagePools.plural, name: cloudNames.localPool },
-  { verb: 'patch', resource: networks.plural, name: cloudNames.uplink },
+  { verb: 'patch', resource: storagePools.plural, name: cloudObjectNames.localPool },
+  { verb: 'patch', resource: networks.plural, name: cloudObjectNames.uplink },
 ];
 
 /** Checks the Member changes that need more than permission to edit a Member, which is granted for evacuating. */
@@ -30,11 +30,11 @@ export const admitMemberChange: AdmissionRule = (
   const after = object as unknown as Member; // validated before admission
   if (after.spec.update !== undefined && after.spec.update !== before?.spec.update) {
     const upgrading = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
-    checkRight(authorizer, user, upgrading);
+    requirePermission(authorizer, user, upgrading);
   }
   if (after.spec.evacuation?.remove === true && before?.spec.evacuation?.remove !== true)
     for (const right of removalRights(place.name))
-      checkRight(authorizer, user, { ...right, group: musterGroup });
+      requirePermission(authorizer, user, { ...right, group: musterGroup });
   const used = before && findDiscardInUse(before, after);
   // Refuse to discard a stray volume in use: the request would wait, and erase the volume whenever its instance stops.
   if (used !== undefined)
@@ -60,7 +60,7 @@ export const admitMemberChange: AdmissionRule = (
 
 /** Returns the id of a stray volume in use that the write asks to discard. An earlier request must not block other writes. */
 function findDiscardInUse(before: Member, after: Member): string | undefined {
-  const added = listDiscards(after).filter((id) => !listDiscards(before).includes(id));
+  const added = listStrayIdsToDiscard(after).filter((id) => !listStrayIdsToDiscard(before).includes(id));
   return before.status?.strayVolumes?.find(({ id, state }) => state === 'VolumeInUse' && added.includes(id))
     ?.id;
 }

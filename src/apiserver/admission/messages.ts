@@ -3,7 +3,7 @@ import { musterGroup } from '../../api/meta.ts';
 import { isOwnComponent } from '../../api/names.ts';
 import { hasPath } from '../../api/shown-text.ts';
 import { asObject, asText, isJsonObject, type JsonObject } from '../../base/json-object.ts';
-import { blankControls } from '../../base/plain-line.ts';
+import { replaceControlChars } from '../../base/sanitize-line.ts';
 import { eventPrefix } from '../registry/storage-key.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -25,8 +25,8 @@ export const admitMessages: AdmissionRule = ({ kind, place, object, subresource 
     const shown = hasPath(text) ? (hideHostPaths?.(text, about, listInput(object)) ?? text) : text;
     // A GitRepository lists what it withholds on separate lines.
     return plural === gitRepositories.plural
-      ? shown.split('\n').map(blankControls).join('\n')
-      : blankControls(shown);
+      ? shown.split('\n').map(replaceControlChars).join('\n')
+      : replaceControlChars(shown);
   };
   if (kind.prefix === eventPrefix) {
     const message = asText(object['message']);

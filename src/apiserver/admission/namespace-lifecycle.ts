@@ -3,8 +3,8 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import type { AdmissionRequest, AdmissionRule, Admitted } from './admission-rule.ts';
-import { decodeShared } from './store-view.ts';
+import type { AdmissionRequest, AdmissionRule, AdmissionResult } from './admission-rule.ts';
+import { decodeEntryCached } from './store-view.ts';
 
 export const immortalNamespaces: readonly string[] = ['default', 'kube-system', 'muster-system'];
 
@@ -21,7 +21,7 @@ export const admitNamespaceLifecycle: AdmissionRule = (request, { store }) => {
     const message = `namespaces "${place.namespace}" not found`;
     throw apiError('NotFound', message, { name: place.namespace, kind: 'namespaces' });
   }
-  const namespace = decodeShared(entry) as JsonObject;
+  const namespace = decodeEntryCached(entry) as JsonObject;
   if (metadataOf(namespace).deletionTimestamp !== undefined) throw terminating(request, place.namespace);
   // The precondition keeps a concurrently deleted namespace from leaving the new object behind.
   return { conditions: [{ key: entry.key, revision: entry.revision }] };
@@ -31,7 +31,7 @@ const ownFinalizer = 'kubernetes';
 const nameLabel = 'kubernetes.io/metadata.name';
 
 /** Adds the name label, by which selectors find a namespace, and the finalizer, which keeps it until it is empty. */
-function completeNamespace(request: AdmissionRequest): Admitted | undefined {
+function completeNamespace(request: AdmissionRequest): AdmissionResult | undefined {
   const { operation, place, object, subresource } = request;
   if (subresource === 'finalize') refuseEarlyEnd(request);
   if (object === undefined || subresource !== undefined) return undefined;

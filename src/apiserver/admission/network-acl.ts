@@ -5,14 +5,14 @@ import type { Network } from '../../api/generated/network.ts';
 import { networkACLs, networkAddressSets, networks } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { listsAcl, namesAddressSet } from '../../api/policy/compile-policy.ts';
+import { networkListsAcl, referencesAddressSet } from '../../api/policy/compile-policy.ts';
 import { listRules } from '../../api/policy/compile-tier.ts';
 import { formatKey, keyOf, parseKey } from '../../api/resource.ts';
 import { subnetsOfSpan } from '../../base/net/address-ranges.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
-import { isCopy } from './devices.ts';
+import { isCopyOfStoredSpec } from './devices.ts';
 import { viewStore } from './store-view.ts';
 
 /** Rejects what the schema cannot: ranges that hold no address, and a name that a rule would read as an address. */
@@ -33,7 +33,7 @@ export const admitAcl: AdmissionRule = (request, deps) => {
         ),
     ),
   );
-  if (stored === undefined && isIP(toLxdName(place.name)) !== 0 && !isCopy(request, deps))
+  if (stored === undefined && isIP(toLxdName(place.name)) !== 0 && !isCopyOfStoredSpec(request, deps))
     causes.push(fieldCause.forbidden('metadata.name', 'the name of an ACL cannot be an IP address'));
   if (causes.length > 0) throw invalidObject(kind.served, place.name, causes);
   return undefined;
@@ -58,10 +58,10 @@ export const admitSharedAcl: AdmissionRule = (
     plural === setPlural
       ? view
           .list(networkACLs, defaultNamespace)
-          .filter((acl) => namesAddressSet(acl, set))
+          .filter((acl) => referencesAddressSet(acl, set))
           .map(keyOf)
       : [formatKey(set.metadata)];
-  for (const network of view.list(networks).filter((one) => keys.some((key) => listsAcl(one, key)))) {
+  for (const network of view.list(networks).filter((one) => keys.some((key) => networkListsAcl(one, key)))) {
     const { name } = network.metadata;
     if (operation === 'delete' && plural === networkACLs.plural)
       throw forbiddenWrite(

@@ -3,7 +3,7 @@ import * as resources from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { agentComponent, controllerComponent, manifestsComponent, systemNamespace } from '../../api/names.ts';
 import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { eventPrefix, prefixOf } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -21,14 +21,14 @@ const clusterKinds = new Set([
 export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }, { authorizer }) => {
   if (kind.prefix !== notifierPrefix || object === undefined || subresource !== undefined) return undefined;
   const name = asText(valueAt(object, ['spec', 'secretName']));
-  checkRight(authorizer, user, {
+  requirePermission(authorizer, user, {
     verb: 'get',
     group: '',
     resource: secrets.plural,
     namespace: systemNamespace,
     name,
   });
-  checkRight(authorizer, user, { verb: 'list', group: '', resource: events.plural });
+  requirePermission(authorizer, user, { verb: 'list', group: '', resource: events.plural });
   return undefined;
 };
 
@@ -36,7 +36,7 @@ export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }
  * Keeps tenants from forging the Events that Notifiers and administrators trust: those from Muster's own components, and those
  * about the cluster itself, which are stored in the namespace `default`.
  */
-export const admitOwnEvent: AdmissionRule = ({ kind, place, object, stored, user }, { authorizer }) => {
+export const admitSystemEvent: AdmissionRule = ({ kind, place, object, stored, user }, { authorizer }) => {
   if (kind.prefix !== eventPrefix || object === undefined) return undefined;
   const problem = findClaim(object) ?? (stored && findClaim(stored));
   if (problem === undefined) return undefined;

@@ -7,11 +7,11 @@ import { images, operations, snapshots } from '../../api/generated/resources.ts'
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
-import { usesBackupRestore, nameTarget } from '../../api/operation.ts';
+import { usesBackupRestore, targetNameOf } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { valueAt } from '../../base/json-object.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { controllerUser } from '../builtin-controllers/controller-context.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
@@ -57,7 +57,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   const view = viewStore(deps.store);
   const target = view.get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
     ...place,
-    name: nameTarget(after.spec),
+    name: targetNameOf(after.spec),
   });
   const isController = user.groups.includes(controllersGroup);
   // A client that replaces the Operation may not know of this default.
@@ -115,12 +115,12 @@ function checkRights(
   const common = { group: musterGroup, namespace: place.namespace ?? '' };
   const target = { ...common, resource: snapshotSources[of.kind].plural, name: of.name };
   if (usesBackupRestore(spec)) {
-    for (const right of listRestoreRights(spec)) checkRight(authorizer, user, { ...common, ...right });
+    for (const right of listRestoreRights(spec)) requirePermission(authorizer, user, { ...common, ...right });
     return;
   }
   if (action === 'Copy' || action === 'Publish') {
-    checkRight(authorizer, user, { ...target, verb: 'get' });
-    checkRight(authorizer, user, {
+    requirePermission(authorizer, user, { ...target, verb: 'get' });
+    requirePermission(authorizer, user, {
       ...common,
       verb: 'create',
       resource: action === 'Copy' ? target.resource : images.plural,
@@ -130,7 +130,7 @@ function checkRights(
   const isPower = action === 'Restart' || action === 'ForceStop';
   const alternative = isPower ? { verb: 'patch', subresource: 'state' } : { verb: 'update' };
   if (!authorizer.decide(user, { ...target, ...alternative }).isAllowed)
-    checkRight(authorizer, user, { ...target, verb: 'patch' });
+    requirePermission(authorizer, user, { ...target, verb: 'patch' });
 }
 
 function checkFields(spec: OperationSpec, isController: boolean): readonly StatusCause[] {
@@ -164,15 +164,15 @@ function checkTarget(
   view: StoreView,
 ): readonly StatusCause[] {
   const { diskID } = operation.spec;
-  const of = { ...operation.spec.of, name: nameTarget(operation.spec) };
+  const of = { ...operation.spec.of, name: targetNameOf(operation.spec) };
   if (usesBackupRestore(operation.spec)) {
     const causes = checkRestore(operation, target, view);
     if (causes.length > 0 || target === undefined) return causes;
   }
   if (target === undefined)
-    return [fieldCause.invalid('spec.of.name', of.name, `${nameSource(of)} not found`)];
+    return [fieldCause.invalid('spec.of.name', of.name, `${describeSnapshotSource(of)} not found`)];
   if (diskID === undefined || diskID === readDiskID(target)) return [];
-  const problem = `it is not the current disk of ${nameSource(of)}, so this would erase newer data; to erase that, use its status.diskID`;
+  const problem = `it is not the current disk of ${describeSnapshotSource(of)}, so this would erase newer data; to erase that, use its status.diskID`;
   return [fieldCause.invalid('spec.diskID', diskID, problem)];
 }
 
@@ -195,5 +195,5 @@ function checkUpdate(before: OperationSpec, after: OperationSpec): readonly Stat
 }
 
 function explainCancel({ action, of }: OperationSpec): string {
-  return `remove spec.${action.toLowerCase()} from ${nameSource(of)} instead`;
+  return `remove spec.${action.toLowerCase()} from ${describeSnapshotSource(of)} instead`;
 }

@@ -4,7 +4,7 @@ import { apiError } from '../../api/api-error.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { Condition } from '../../consensus/store/store.ts';
 import type { User } from '../authn/user.ts';
-import { findUncovered } from '../authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../authz/find-uncovered-permissions.ts';
 import { parseRole, parseRoleReference } from '../authz/parse-policy.ts';
 import { type PolicyRule, rbacGroup } from '../authz/policy-rule.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -15,14 +15,14 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
  * Prevents privilege escalation: users can grant only permissions that they hold. Otherwise permission to write roles would
  * allow everything. The verb `escalate` on a role, and `bind` on a binding's role, bypass this check.
  */
-export const admitPolicy: AdmissionRule = (request, deps) => {
+export const admitRbacWrite: AdmissionRule = (request, deps) => {
   const { operation, kind, user, object } = request;
   if (kind.served.group !== rbacGroup || operation === 'delete' || object === undefined) return undefined;
   if (user.groups.includes(mastersGroup)) return undefined;
   const { rules, conditions } = kind.served.plural.endsWith('bindings')
     ? grantOfBinding(request, deps)
     : { rules: rulesOfRole(request, deps), conditions: [] };
-  const missing = findUncovered(rules, deps.authorizer.rulesFor(user, request.place.namespace));
+  const missing = findUncoveredPermissions(rules, deps.authorizer.rulesFor(user, request.place.namespace));
   if (missing.length > 0) throw escalation(request, missing);
   return { conditions };
 };

@@ -5,7 +5,7 @@ import type { Instance, InstanceStatusProfileLimit } from '../../api/generated/i
 import { instanceSets, profiles } from '../../api/generated/resources.ts';
 import { pluralOfSource } from '../../api/instance/inputs.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
-import { formatReadable, type ProfileUser } from '../../api/instance/withheld-profile.ts';
+import { formatReadableReference, type ProfileConsumer } from '../../api/instance/withheld-profile.ts';
 import { controllersGroup, systemNamespace } from '../../api/names.ts';
 import { asObject } from '../../base/json-object.ts';
 import { instancePrefix, instanceSetPrefix } from '../quota/prefixes.ts';
@@ -71,7 +71,7 @@ function inheritLimit(replica: Instance, { store }: WriteDeps, name: string): Li
   const { namespace = '' } = replica.metadata;
   const set = viewStore(store).get(instanceSets, { namespace, name: findOwningSet(replica)?.name ?? '' });
   if (set === undefined) return { name };
-  const find = ({ status }: ProfileUser): Limit | undefined =>
+  const find = ({ status }: ProfileConsumer): Limit | undefined =>
     status?.profileLimits?.find((one) => one.name === name);
   return (listProfiles(set).includes(name) ? undefined : find(replica)) ?? find(set);
 }
@@ -82,7 +82,7 @@ function recordLimit(request: AdmissionRequest, deps: WriteDeps, name: string): 
   if (kind.prefix === instancePrefix && uid !== undefined && deletionTimestamp === undefined)
     return undefined;
   const readable = listReadable(request, deps);
-  if (sourceKinds.every((one) => readable.includes(formatReadable({ kind: one, name: '*' }))))
+  if (sourceKinds.every((one) => readable.includes(formatReadableReference({ kind: one, name: '*' }))))
     return undefined;
   return { name, ...(uid !== undefined && { uid }), ...(readable.length > 0 && { readable }) };
 }
@@ -102,7 +102,7 @@ function listReadable({ place: { namespace }, user }: AdmissionRequest, { author
           own
             .flatMap(({ resourceNames }) => resourceNames)
             .filter((name) => name !== '*' && name.length <= 253);
-      return [...new Set(names)].map((name) => formatReadable({ kind, name }));
+      return [...new Set(names)].map((name) => formatReadableReference({ kind, name }));
     });
   return readable.slice(0, maxReadable);
 }

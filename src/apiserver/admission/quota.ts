@@ -1,4 +1,4 @@
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { limitRangePrefix, quotaPrefix, restrictionPrefix } from '../quota/prefixes.ts';
 import { buildStatus, type QuotaLimit, readLimits, readUse } from '../quota/quotas.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
@@ -47,5 +47,5 @@ function checkAreServed(
  */
 function checkMaySetLimits({ kind, operation, user }: AdmissionRequest, { authorizer }: WriteDeps): void {
   const { group, plural } = kind.served;
-  checkRight(authorizer, user, { verb: operation, group, resource: plural });
+  requirePermission(authorizer, user, { verb: operation, group, resource: plural });
 }

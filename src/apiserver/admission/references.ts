@@ -5,14 +5,14 @@ import {
   listReferences,
   listReferencesWithProfiles,
   pluralOfSource,
-  type Reference,
+  type SecretOrConfigMapRef,
 } from '../../api/instance/inputs.ts';
-import { findWithheld } from '../../api/instance/withheld-profile.ts';
+import { findForbiddenProfileRef } from '../../api/instance/withheld-profile.ts';
 import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { asObject, valueAt, type JsonObject } from '../../base/json-object.ts';
-import { findUncovered } from '../authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../authz/find-uncovered-permissions.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -36,13 +36,13 @@ export const admitReferences: AdmissionRule = (request, deps) => {
   if (path === undefined) return undefined;
   const { namespace = '' } = place;
   const view = viewStore(deps.store);
-  const list = (of: JsonObject): readonly Reference[] => {
+  const list = (of: JsonObject): readonly SecretOrConfigMapRef[] => {
     const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
     if (plural === profiles.plural) return listReferences(spec);
     // Skip a profile that is withheld from the object: its references have not been checked, and must not count as allowed.
     return listReferencesWithProfiles(spec, (name) => {
       const profile = view.get(profiles, { namespace, name });
-      return profile && findWithheld(of, profile) === undefined ? profile : undefined;
+      return profile && findForbiddenProfileRef(of, profile) === undefined ? profile : undefined;
     });
   };
   const known = new Set((stored === undefined ? [] : list(stored)).map(identify));
@@ -54,7 +54,7 @@ export const admitReferences: AdmissionRule = (request, deps) => {
 function checkReference(
   { kind, place, user }: AdmissionRequest,
   { authorizer }: WriteDeps,
-  { kind: source, name }: Reference,
+  { kind: source, name }: SecretOrConfigMapRef,
 ): void {
   const { namespace = '' } = place;
   const what = `it references ${source} "${name}"${kind.served.plural === profiles.plural ? '' : ' directly or through a profile'}`;
@@ -73,7 +73,7 @@ function checkReference(
     );
 }
 
-function identify({ kind, name, key = '' }: Reference): string {
+function identify({ kind, name, key = '' }: SecretOrConfigMapRef): string {
   return `${kind}/${name}/${key}`;
 }
 
@@ -96,7 +96,7 @@ function checkTransfer(
       nonResourceURLs: [],
       resources: Object.values(pluralOfSource).filter((resource) => has(rule.resources, resource)),
     }));
-  const [lacking] = findUncovered(lent, authorizer.rulesFor(user, namespace));
+  const [lacking] = findUncoveredPermissions(lent, authorizer.rulesFor(user, namespace));
   if (lacking === undefined) return;
   throw forbiddenWrite(
     kind,

@@ -6,7 +6,7 @@ import {
   findReferences,
   isDependency,
   listReferringKinds,
-  type Referent,
+  type ReferenceTarget,
   refersTo,
   listFields,
 } from '../../api/references/find-references.ts';
@@ -15,7 +15,7 @@ import { keyOf, type Resource } from '../../api/resource.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
-import { mentions } from '../builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 
@@ -31,7 +31,7 @@ const byFieldName = new Map<string, (entry: StoredEntry) => boolean>();
 /** Memoized, because deleting many instances would otherwise search all the others for each. */
 function mayHave(entry: StoredEntry, { path }: ReferenceField): boolean {
   const name = path.findLast((word) => word !== '*' && word !== 'name') ?? '';
-  const hasField = byFieldName.get(name) ?? memoize((one: StoredEntry) => mentions(one, `"${name}":`));
+  const hasField = byFieldName.get(name) ?? memoize((one: StoredEntry) => storedBytesInclude(one, `"${name}":`));
   byFieldName.set(name, hasField);
   return hasField(entry);
 }
@@ -40,20 +40,20 @@ function mayHave(entry: StoredEntry, { path }: ReferenceField): boolean {
 function listCandidates(
   store: StoreReader,
   from: AnyResource,
-  { kind, name, namespace }: Referent,
+  { kind, name, namespace }: ReferenceTarget,
 ): readonly StoredEntry[] {
   const { entries } = store.range(prefixOf(from) + (from.namespaced && namespace ? `${namespace}/` : ''));
   if (kind === profiles.kind && name === 'default') return entries;
   const fields = listFields(from.kind, (field) => isDependency(field) && field.kinds.includes(kind));
   return entries.filter(
-    (entry) => fields.some((field) => mayHave(entry, field)) && mentions(entry, `"${name}"`),
+    (entry) => fields.some((field) => mayHave(entry, field)) && storedBytesInclude(entry, `"${name}"`),
   );
 }
 
 /** Returns the objects whose own spec depends on the target. Reads the specs, because the condition `InUse` lags behind them. */
 export function listReferrers(
   store: StoreReader,
-  target: Referent,
+  target: ReferenceTarget,
   among: readonly AnyResource[] = listReferringKinds(target.kind, isDependency),
 ): readonly KubernetesObject[] {
   // Instances come last, because a profile or a set stands for many of them.

@@ -1,12 +1,12 @@
-import { findRenameLoss } from '../../api/instance/build-renamed.ts';
+import { findRenameLoss } from '../../api/instance/build-renamed-instance.ts';
 import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
-import { checkRight } from '../authz/authorizer.ts';
-import { mentions } from '../builtin-controllers/ownership-index.ts';
+import { requirePermission } from '../authz/authorizer.ts';
+import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
 import { instancePrefix, snapshotPrefix } from '../quota/prefixes.ts';
 import type { Quota, Quotas } from '../quota/quotas.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -35,7 +35,7 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
   const name = (object as unknown as Instance).spec.renamedFrom; // validated before admission
   if (name === undefined) return;
   const { namespace = '' } = place;
-  checkRight(deps.authorizer, user, {
+  requirePermission(deps.authorizer, user, {
     verb: 'delete',
     group: kind.served.group,
     resource: kind.served.plural,
@@ -103,7 +103,7 @@ function findOverrun(quotas: Quotas, namespace: string): Quota | undefined {
 }
 
 /** Memoized, because every deletion checks all instances of its namespace. */
-const isRenamed = memoize((entry: StoredEntry) => mentions(entry, '"renamedFrom":'));
+const isRenamed = memoize((entry: StoredEntry) => storedBytesInclude(entry, '"renamedFrom":'));
 
 /** Renaming an instance in a manifest applies the new one and prunes the old one at once, so the prune must be rejected. */
 function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: WriteDeps): void {
@@ -111,7 +111,7 @@ function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: Write
   if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined) return;
   const successor = store
     .range(`${instancePrefix}${place.namespace ?? ''}/`)
-    .entries.filter((entry) => isRenamed(entry) && mentions(entry, `"renamedFrom":"${place.name}"`))
+    .entries.filter((entry) => isRenamed(entry) && storedBytesInclude(entry, `"renamedFrom":"${place.name}"`))
     .map(decode)
     .find((other) => isRenamedFrom(other, former));
   if (successor === undefined) return;

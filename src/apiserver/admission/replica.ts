@@ -13,14 +13,14 @@ import {
   type ReplicaMode,
 } from '../../api/link/replica.ts';
 import { formatMicroTime } from '../../api/formats/timestamp.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
-import { decodeShared } from './store-view.ts';
+import { decodeEntryCached } from './store-view.ts';
 
 /**
  * Stamps each demotion. The stamp distinguishes a replica from an object that has run since, without comparing two
@@ -47,7 +47,7 @@ export const admitFailoverTarget: AdmissionRule = ({ kind, object, stored, user 
   if (kind.prefix !== namespacePrefix) return undefined;
   const [before, name] = [stored, object].map((one) => findFailoverTarget(one && asObject(one)));
   if (name !== undefined && name !== before)
-    checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource: clusterLinks.plural, name });
+    requirePermission(authorizer, user, { verb: 'patch', group: musterGroup, resource: clusterLinks.plural, name });
   return undefined;
 };
 
@@ -78,7 +78,7 @@ export const admitReplica: AdmissionRule = (request, { store }) => {
   const entry = store.get(namespacePrefix + (place.namespace ?? ''));
   if (object === undefined || subresource !== undefined || entry === undefined) return undefined;
   const isReplication = isReplicating(request, object);
-  const namespace = decodeShared(entry) as KubernetesObject; // validated when written
+  const namespace = decodeEntryCached(entry) as KubernetesObject; // validated when written
   const problem = isReplication ? evaluateReplication(request, namespace) : evaluateOther(request, namespace);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
   // The precondition orders this write strictly before or after a concurrent promotion.

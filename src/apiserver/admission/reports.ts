@@ -1,9 +1,9 @@
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import type { Admitted, AdmissionRule } from './admission-rule.ts';
+import type { AdmissionResult, AdmissionRule } from './admission-rule.ts';
 
 const finalizerPrefix = `${musterGroup}/`;
 
@@ -12,7 +12,7 @@ const finalizerPrefix = `${musterGroup}/`;
  * finalizer means that a host still has data. So writing a status or removing such a finalizer requires cluster-wide
  * permission. A tenant's "*" in the namespace is not enough.
  */
-export const admitReports: AdmissionRule = (request, deps) => {
+export const admitStatusAndFinalizers: AdmissionRule = (request, deps) => {
   const { kind, place, subresource, user, operation, object, stored } = request;
   if (kind.served.group !== musterGroup || place.namespace === undefined) return undefined;
   if (operation !== 'update' || object === undefined || stored === undefined) return undefined;
@@ -24,7 +24,7 @@ export const admitReports: AdmissionRule = (request, deps) => {
   if (!isReport && metadataOf(stored).deletionTimestamp === undefined) return putBack(object, dropped);
   const { group, plural } = kind.served;
   const report = { verb: 'update', group, resource: plural, subresource: 'status', name: place.name };
-  checkRight(deps.authorizer, user, report);
+  requirePermission(deps.authorizer, user, report);
   return undefined;
 };
 
@@ -34,7 +34,7 @@ function findDropped(stored: JsonObject, object: JsonObject): readonly string[] 
   return before.filter((name) => name.startsWith(finalizerPrefix) && !kept.has(name));
 }
 
-function putBack(object: JsonObject, dropped: readonly string[]): Admitted {
+function putBack(object: JsonObject, dropped: readonly string[]): AdmissionResult {
   const metadata = metadataOf(object);
   return {
     object: withMetadata(object, { ...metadata, finalizers: [...(metadata.finalizers ?? []), ...dropped] }),

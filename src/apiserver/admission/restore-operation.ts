@@ -5,8 +5,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { restorePoints, trashItems } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameTarget } from '../../api/operation.ts';
-import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { targetNameOf } from '../../api/operation.ts';
+import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { fieldCause } from '../schema/field-cause.ts';
 import type { StoreView } from './store-view.ts';
 
@@ -35,7 +35,7 @@ export function listRestoreRights(spec: OperationSpec): readonly Right[] {
         },
     { verb: 'get', resource, name: of.name },
     { verb: 'create', resource },
-    ...(overwrite === true ? [{ verb: 'patch', resource, name: nameTarget(spec) }] : []),
+    ...(overwrite === true ? [{ verb: 'patch', resource, name: targetNameOf(spec) }] : []),
   ];
 }
 
@@ -54,7 +54,7 @@ export function checkRestore(
     if (item === undefined || item.metadata.deletionTimestamp !== undefined)
       return [fieldCause.invalid('spec.trashItem.name', trashItem.name, 'trash item not found')];
     if (item.spec.of.kind !== of.kind || item.spec.of.name !== of.name)
-      return [fieldCause.invalid('spec.of', nameSource(of), `this item is of ${nameSource(item.spec.of)}`)];
+      return [fieldCause.invalid('spec.of', describeSnapshotSource(of), `this item is of ${describeSnapshotSource(item.spec.of)}`)];
     return checkOverwrite(spec, target !== undefined);
   }
   if (restorePoint === undefined) return [];
@@ -63,7 +63,7 @@ export function checkRestore(
     return [fieldCause.invalid('spec.restorePoint', restorePoint, 'restore point not found')];
   const item = findPointItem(point, of);
   if (item === undefined || item.missing === true)
-    return [fieldCause.invalid('spec.of.name', of.name, `${nameSource(of)} is not in this backup`)];
+    return [fieldCause.invalid('spec.of.name', of.name, `${describeSnapshotSource(of)} is not in this backup`)];
   if (keepVolumes !== undefined && of.kind !== 'Instance')
     return [fieldCause.forbidden('spec.keepVolumes', 'only an instance has volumes')];
   return checkOverwrite(spec, target !== undefined);
@@ -71,7 +71,7 @@ export function checkRestore(
 
 function checkOverwrite(spec: OperationSpec, exists: boolean): readonly StatusCause[] {
   const { of, overwrite, diskID } = spec;
-  const what = nameSource({ ...of, name: nameTarget(spec) });
+  const what = describeSnapshotSource({ ...of, name: targetNameOf(spec) });
   if (!exists)
     return diskID === undefined ? [] : [fieldCause.forbidden('spec.diskID', `${what} does not exist`)];
   if (overwrite !== true)

@@ -8,7 +8,7 @@ import type { StoreView } from './store-view.ts';
 import { fieldCause } from '../schema/field-cause.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
 import { networkACLs, networks, profiles, snapshots, storageVolumes } from '../../api/generated/resources.ts';
-import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
+import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 
 /** Refuses to restore settings that name an object which is gone: the instance would get them, and then wait with its old disk. */
 export function checkRestoredSettings(
@@ -49,7 +49,7 @@ export function checkRestoredSettings(
       ),
     ];
   };
-  const wanted = withSettingsOf(target as Instance, snapshot); // only a volume has a pool
+  const wanted = withSnapshotSettings(target as Instance, snapshot); // only a volume has a pool
   const missing = wanted === undefined ? [] : listMissing(wanted);
   if (missing.length === 0) return [];
   const problem = `the snapshot's settings name what no longer exists: ${missing.join(', ')}; create that again, or restore only the disk with "muster restore"`;

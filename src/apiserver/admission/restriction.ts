@@ -70,11 +70,11 @@ export function checkMayExport(deps: WriteDeps, { exchange, info, user, kind }: 
   // Members may fetch disks from each other. A fetch by a linked cluster counts as an export.
   if (subresource === 'transfer' && user.groups.includes(membersGroup)) return;
   const asked = isWholeDisk ? 'a copy of the whole disk' : undefined;
-  checkMayTakeOut({ kind, user, place: { namespace, name } }, deps, asked);
+  checkDisksMayLeaveNamespace({ kind, user, place: { namespace, name } }, deps, asked);
 }
 
 /** Throws if the Restriction forbids taking disks out of the namespace. */
-export function checkMayTakeOut(
+export function checkDisksMayLeaveNamespace(
   { kind, user, place: { namespace = '', name } }: Pick<AdmissionRequest, 'kind' | 'place' | 'user'>,
   deps: WriteDeps,
   asked = 'the content of a snapshot',

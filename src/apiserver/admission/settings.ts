@@ -4,7 +4,7 @@ import { parseRawIdmap } from '../../api/instance/raw-idmap.ts';
 import { findRawDnsmasqProblem, findRawLxcProblem } from '../../api/instance/raw-lines.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { valueAt } from '../../base/json-object.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule, ObjectRule } from './admission-rule.ts';
@@ -25,7 +25,7 @@ const checks: readonly Check[] = [
 ];
 
 /** Validates the fields whose text has a syntax that a schema cannot express. */
-export const admitSettingTexts: ObjectRule = ({ kind: { served }, object, place }) => {
+export const admitSettingSyntax: ObjectRule = ({ kind: { served }, object, place }) => {
   if (served.group !== musterGroup) return undefined;
   const causes = checks.flatMap(([plural, field, findProblem]) => {
     const text = plural === served.plural ? valueAt(object, field.split('.')) : undefined;
@@ -55,7 +55,7 @@ export const admitEphemeral: AdmissionRule = ({ kind, place, user, object, store
   const [was, is] = [stored, object].map((one) => valueAt(one, ['spec', 'ephemeral']) === true);
   if (was === true || is !== true) return undefined;
   const { name, namespace = '' } = place;
-  checkRight(authorizer, user, {
+  requirePermission(authorizer, user, {
     verb: 'delete',
     group: musterGroup,
     resource: instances.plural,

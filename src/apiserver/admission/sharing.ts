@@ -4,16 +4,16 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { listReferences, pluralOfSource } from '../../api/instance/inputs.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
-import { controllersGroup, defaultNamespace, spellingsAnnotation } from '../../api/names.ts';
+import { controllersGroup, defaultNamespace, lxdSpellingsAnnotation } from '../../api/names.ts';
 import {
   copyOfAnnotation,
   isSharing,
-  originalOf,
+  originalOfSharedCopy,
   sharedKinds,
   sharingAnnotation,
 } from '../../api/sharing.ts';
 import { parseJson, valueAt } from '../../base/json-object.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { imagePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -33,11 +33,11 @@ export const admitSharing: AdmissionRule = (request, deps) => {
   if (kind.prefix !== imagePrefix && kind.prefix !== profilePrefix) return undefined;
   if (kind.prefix === profilePrefix && place.namespace === defaultNamespace) checkOriginal(request, deps);
   // The stored object decides what is a copy, because the user controls the new one's annotations.
-  const original = before && originalOf(before);
+  const original = before && originalOfSharedCopy(before);
   if (original !== undefined) {
     if (!isDeepStrictEqual(request.stored?.['spec'], object['spec']))
       throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
-    if (originalOf(after) !== original)
+    if (originalOfSharedCopy(after) !== original)
       throw forbiddenWrite(
         kind,
         place.name,
@@ -45,7 +45,7 @@ export const admitSharing: AdmissionRule = (request, deps) => {
       );
     return undefined;
   }
-  if (originalOf(after) === undefined) return undefined;
+  if (originalOfSharedCopy(after) === undefined) return undefined;
   // Drop the copy annotation from a reapplied or restored copy. A shared profile keeps it, or it would hide its original.
   const isNewProfile = kind.prefix === profilePrefix && before === undefined;
   if (
@@ -66,13 +66,13 @@ function checkSwitch(
   const { kind, operation, place, user } = request;
   // Guard `features.storage.volumes`: it makes LXD's API send every user's volume requests to the namespace default.
   const [was, is] = [before, after].map((one) =>
-    valueAt(parseJson(one?.metadata.annotations?.[spellingsAnnotation] ?? ''), [
+    valueAt(parseJson(one?.metadata.annotations?.[lxdSpellingsAnnotation] ?? ''), [
       'config',
       'features.storage.volumes',
     ]),
   );
   if (is !== undefined && !isDeepStrictEqual(was, is))
-    checkRight(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
+    requirePermission(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
   for (const resource of sharedKinds) {
     const key = sharingAnnotation(resource);
     const value = after.metadata.annotations?.[key];
@@ -80,12 +80,12 @@ function checkSwitch(
     if (value !== undefined && (value !== 'true' || immortalNamespaces.includes(place.name)))
       throw forbiddenWrite(kind, place.name, `${key} can only be "true", and not on a built-in namespace`);
     // Require cluster-wide permission, as for the namespace's limits. A tenant's "*" in the namespace is not enough.
-    checkRight(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
+    requirePermission(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
     if (value === undefined) continue;
     const originals = { group: musterGroup, resource, namespace: defaultNamespace };
-    checkRight(deps.authorizer, user, { ...originals, verb: 'list' });
+    requirePermission(deps.authorizer, user, { ...originals, verb: 'list' });
     if (resource === 'images')
-      checkRight(deps.authorizer, user, { ...originals, verb: 'get', subresource: 'content' });
+      requirePermission(deps.authorizer, user, { ...originals, verb: 'get', subresource: 'content' });
     else
       for (const { spec } of viewStore(deps.store).list(profiles, defaultNamespace))
         checkReferences(request, deps, listReferences(spec), place.name);
@@ -110,5 +110,5 @@ function checkReferences(
   namespace: string,
 ): void {
   for (const { kind, name } of references)
-    checkRight(authorizer, user, { verb: 'get', group: '', resource: pluralOfSource[kind], namespace, name });
+    requirePermission(authorizer, user, { verb: 'get', group: '', resource: pluralOfSource[kind], namespace, name });
 }

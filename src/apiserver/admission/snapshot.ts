@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { explainSpecRestore, hasVolumes } from '../../api/capture/with-volumes.ts';
-import { carryMarks } from '../../api/carry-marks.ts';
+import { explainSpecRestoreRefusal, hasVolumes } from '../../api/capture/with-volumes.ts';
+import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { lacksFeature } from '../../api/cluster/features.ts';
 import { isTrue } from '../../api/conditions.ts';
@@ -18,13 +18,13 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { clusterName, snapshotFinalizer, volumeSnapshotsFinalizer } from '../../api/names.ts';
-import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
-import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { isJsonObject, parseJson, valueAt } from '../../base/json-object.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
@@ -50,7 +50,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
         fieldCause.forbidden('spec.settings', 'must be those of another snapshot'),
       ]);
     // Supplied settings need permission to create the source, because a restore applies them as the user who restores.
-    checkRight(deps.authorizer, user, {
+    requirePermission(deps.authorizer, user, {
       verb: 'create',
       group: musterGroup,
       resource: snapshotSources[after.spec.of.kind].plural,
@@ -63,7 +63,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
 };
 
 /** The cluster deletes the Snapshots in `spec.capture.volumes`, so their list needs that permission. */
-export const admitVolumeParts: AdmissionRule = (
+export const admitCapturedVolumes: AdmissionRule = (
   { kind, object, place, stored, subresource, user },
   { authorizer },
 ) => {
@@ -71,7 +71,7 @@ export const admitVolumeParts: AdmissionRule = (
   const [before, after] = [stored, object].map((one) => valueAt(one, ['spec', 'capture', 'volumes']));
   if (after === undefined || isDeepStrictEqual(before, after)) return undefined;
   const common = { group: musterGroup, namespace: place.namespace ?? '' };
-  checkRight(authorizer, user, { ...common, verb: 'delete', resource: snapshots.plural });
+  requirePermission(authorizer, user, { ...common, verb: 'delete', resource: snapshots.plural });
   return undefined;
 };
 
@@ -121,14 +121,14 @@ export const admitSnapshotRename: AdmissionRule = (
   if (name === undefined || renamedFrom !== undefined) return undefined;
   const named = { namespace: place.namespace ?? '', name };
   for (const verb of ['get', 'delete'])
-    checkRight(authorizer, user, { ...named, verb, group: musterGroup, resource: snapshots.plural });
+    requirePermission(authorizer, user, { ...named, verb, group: musterGroup, resource: snapshots.plural });
   const key = storageKey(prefix, named);
   const entry = store.get(key);
   const former = viewStore(store).get(snapshots, named);
   const refuse = (problem: string): Error =>
     invalidObject(kind.served, place.name, [fieldCause.invalid('spec.replaces', name, problem)]);
   if (entry === undefined || former === undefined || !isDeepStrictEqual(former.spec.of, of))
-    throw refuse(`${nameSource(of)} has no such snapshot`);
+    throw refuse(`${describeSnapshotSource(of)} has no such snapshot`);
   const problem =
     (from ?? image ?? group) === undefined
       ? findObstacle(former, store)
@@ -146,7 +146,7 @@ export const admitSnapshotRename: AdmissionRule = (
     object: {
       ...wanted,
       metadata: {
-        ...carryMarks(metadata),
+        ...copyLabelsAndAnnotations(metadata),
         ...wanted.metadata,
         ownerReferences: metadata.ownerReferences,
         finalizers: metadata.finalizers,
@@ -188,7 +188,7 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
       (field) => valueAt(source.status, [field]) !== undefined,
     ) ||
     source.spec.hold !== undefined;
-  if (isBusy) return `${nameSource(of)} is busy or is being deleted; try again later`;
+  if (isBusy) return `${describeSnapshotSource(of)} is busy or is being deleted; try again later`;
   const isNeeded =
     view
       .list(operations, namespace)
@@ -199,7 +199,7 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
         ({ spec, status }) =>
           isDeepStrictEqual(spec.of, of) && !['Completed', 'Failed'].includes(status?.phase ?? ''),
       ) ||
-    findDueRequests(source).restore?.snapshot === name ||
+    findPendingDiskRequests(source).restore?.snapshot === name ||
     view
       .list(instances, namespace)
       .some(({ spec, status }) => spec.from?.name === name && status?.imageDigest === undefined) ||
@@ -218,6 +218,6 @@ export const admitSpecRestore: AdmissionRule = ({ kind, object, place, stored },
     return undefined;
   if (!hasVolumes(viewStore(store).get(snapshots, { ...place, name }))) return undefined;
   throw invalidObject(kind.served, place.name, [
-    fieldCause.forbidden('spec.restore', explainSpecRestore(name)),
+    fieldCause.forbidden('spec.restore', explainSpecRestoreRefusal(name)),
   ]);
 };

@@ -2,25 +2,25 @@ import { clusters, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
-import { namespacePrefix, prefixOf, storageKey, type ObjectPlace } from '../registry/storage-key.ts';
+import { namespacePrefix, prefixOf, storageKey, type NamespacedName } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { memoize } from '../../base/memoize.ts';
 
 /** Stored objects, with a decode cache. */
 export interface StoreView {
-  readonly get: <T extends KubernetesObject>(resource: Resource<T>, place: ObjectPlace) => T | undefined;
+  readonly get: <T extends KubernetesObject>(resource: Resource<T>, place: NamespacedName) => T | undefined;
   readonly list: <T extends KubernetesObject>(resource: Resource<T>, namespace?: string) => readonly T[];
 }
 
 interface Write {
   readonly prefix: string;
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly object: JsonObject;
 }
 
 /** Decodes an entry once for all callers, which must not modify the result. */
-export const decodeShared = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
+export const decodeEntryCached = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
 // Nearly every write reads objects of these kinds, and there are few of them, so they stay decoded.
 const sharedPrefixes = [namespacePrefix, prefixOf(clusters), prefixOf(profiles)];
 
@@ -30,11 +30,11 @@ export function viewStore(store: StoreReader, write?: Write): StoreView {
   function read(key: string): unknown {
     const entry = known.has(key) ? undefined : store.get(key);
     const isShared = sharedPrefixes.some((prefix) => key.startsWith(prefix));
-    if (entry !== undefined) known.set(key, isShared ? decodeShared(entry) : decodeStoredJson(entry.value));
+    if (entry !== undefined) known.set(key, isShared ? decodeEntryCached(entry) : decodeStoredJson(entry.value));
     return known.get(key);
   }
   return {
-    get: <T extends KubernetesObject>(resource: Resource<T>, place: ObjectPlace) =>
+    get: <T extends KubernetesObject>(resource: Resource<T>, place: NamespacedName) =>
       read(storageKey(prefixOf(resource), place)) as T | undefined, // validated when written
     list: <T extends KubernetesObject>(resource: Resource<T>, namespace?: string) =>
       store

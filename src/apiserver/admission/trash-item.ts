@@ -24,7 +24,7 @@ export const admitTrashItem: AdmissionRule = (request, { store }) => {
     !isDeepStrictEqual(readFixed(object), readFixed(stored))
   )
     throw forbiddenWrite(kind, place.name, 'its spec cannot be changed');
-  // `admitReports` guards the status and the finalizer.
+  // `admitStatusAndFinalizers` guards the status and the finalizer.
   const problem = user.groups.includes(membersGroup)
     ? findMemberProblem(request, viewStore(store))
     : operation === 'create'

@@ -2,11 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { restoredByAnnotation } from '../../api/cluster/backup.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusters, profiles } from '../../api/generated/resources.ts';
-import { listUngranted } from '../../api/instance/automatic-grants.ts';
-import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
+import { listUngrantedHostAccess } from '../../api/instance/automatic-grants.ts';
+import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
-import { listRouteNeeds } from '../../api/network/automatic-grants.ts';
+import { listRequiredRouteGrants } from '../../api/network/automatic-grants.ts';
 import { instancePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -16,7 +16,7 @@ import { type StoreView, viewStore } from './store-view.ts';
  * An automatic grant covers only what an administrator wrote. This marks what a tenant could otherwise slip into one: a
  * profile with a request for host access, and an instance that changes while it is imported. A tenant cannot remove the mark.
  */
-export const admitUnaccepted: AdmissionRule = (
+export const markUnacceptedSettings: AdmissionRule = (
   { kind, object, stored, subresource, user },
   { authorizer, store },
 ) => {
@@ -30,11 +30,11 @@ export const admitUnaccepted: AdmissionRule = (
   const isSuspect = isProfile
     ? !isDeepStrictEqual(before?.spec, after.spec) && listNeeds(after).length > 0
     : before !== undefined && changesImport(before, after);
-  if (!isSuspect && !(unacceptedAnnotation in marks)) return undefined;
+  if (!isSuspect && !(unacceptedSettingsAnnotation in marks)) return undefined;
   const granting = { verb: 'patch', group: musterGroup, resource: clusters.plural, name: clusterName };
   const isCopy = before === undefined && isCopyOfMarked(after, viewStore(store));
   if (!isCopy && authorizer.decide(user, granting).isAllowed) return undefined;
-  const annotations = { ...after.metadata.annotations, [unacceptedAnnotation]: 'true' };
+  const annotations = { ...after.metadata.annotations, [unacceptedSettingsAnnotation]: 'true' };
   return { object: withMetadata(object, { ...metadataOf(object), annotations }) };
 };
 
@@ -54,7 +54,7 @@ function changesImport(before: Instance, after: Instance): boolean {
 function isCopyOfMarked(profile: Instance, view: StoreView): boolean {
   return view
     .list(profiles, profile.metadata.namespace)
-    .filter(({ metadata }) => metadata.annotations?.[unacceptedAnnotation] !== undefined)
+    .filter(({ metadata }) => metadata.annotations?.[unacceptedSettingsAnnotation] !== undefined)
     .some(({ spec }) =>
       isDeepStrictEqual(new Set(listNeeds({ ...profile, spec })), new Set(listNeeds(profile))),
     );
@@ -63,6 +63,6 @@ function isCopyOfMarked(profile: Instance, view: StoreView): boolean {
 function listNeeds(layer: Instance): readonly object[] {
   return (['container', 'virtual-machine'] as const).flatMap((type) => {
     const instance = { ...layer, spec: { ...layer.spec, type } };
-    return [...listUngranted(undefined, instance, []), ...listRouteNeeds(instance, [])];
+    return [...listUngrantedHostAccess(undefined, instance, []), ...listRequiredRouteGrants(instance, [])];
   });
 }

@@ -5,7 +5,7 @@ import type { InstanceSet, InstanceSetSpec } from '../../api/generated/instance-
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { findOwningSet, hashTemplate, readTemplateHash } from '../../api/instance/instance-set.ts';
 import { defaultDeadlineSeconds } from '../../api/instance/rollout.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
@@ -101,7 +101,7 @@ function listFixedFields(
   getProfile: (name: string) => Profile | undefined,
 ): readonly (readonly [field: string, what: string])[] {
   const [old, next] = [before, after].map((spec) => {
-    const { devices, security } = expandPresent({ spec }, getProfile);
+    const { devices, security } = expandWithExistingProfiles({ spec }, getProfile);
     const pool = devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
     return { pool, idmapSize: security.idmapSize };
   });

@@ -8,7 +8,7 @@ import { viewStore } from './store-view.ts';
 const clusterPrefix = prefixOf(clusters);
 
 /** Rejects a request to finish that would end the hold of a future upgrade, or that would wait because of a mistyped name. */
-export const admitFinish: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
+export const admitFinishUpgrade: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
   if (kind.prefix !== clusterPrefix) return undefined;
   const after = object as Cluster | undefined; // validated against the CRD
   const before = stored as Cluster | undefined; // validated against the CRD

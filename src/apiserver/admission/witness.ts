@@ -4,7 +4,7 @@ import { members } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { findReferences, resourceOfKind, type Referrer } from '../../api/references/find-references.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { listSome } from '../../base/list-some.ts';
+import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -74,7 +74,7 @@ export const admitWitnessRole: AdmissionRule = ({ kind, object, place, stored },
   if (host === undefined) throw refuse('no other member could run instances');
   const workloads = listWorkloads(view, before);
   if (workloads.length > 0)
-    throw refuse(`it is still needed by ${listSome(workloads)}; move or delete that first`);
+    throw refuse(`it is still needed by ${formatTruncatedList(workloads)}; move or delete that first`);
   // Two members must not become witnesses at once, each relying on the other.
   const key = storageKey(kind.prefix, host.metadata);
   return { conditions: [{ key, revision: store.get(key)?.revision ?? 0 }] };

@@ -1,5 +1,5 @@
 import type { AuditEntry } from '../../api/access/audit.ts';
-import { behindView } from '../authz/authorizer.ts';
+import { toBackingResourceAttributes } from '../authz/authorizer.ts';
 import { asObject, parseJson, type JsonObject } from '../../base/json-object.ts';
 import {
   changedAnnotation,
@@ -60,7 +60,7 @@ function readChanges({
   return { changedFields, changedFieldCount: Number(readText(count)) || changedFields.length };
 }
 
-export function passes(entry: AuditEntry, filter: AuditFilter): boolean {
+export function matchesAuditFilter(entry: AuditEntry, filter: AuditFilter): boolean {
   const { sinceMs, user, verbs, isDenied } = filter;
   return (
     isAbout(entry, filter) &&
@@ -90,7 +90,7 @@ function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry
   ].map((key) => readText(reference[key]));
   if (resource === undefined) return {};
   return {
-    ...behindView({ verb, group, resource, ...(subresource === undefined ? {} : { subresource }) }),
+    ...toBackingResourceAttributes({ verb, group, resource, ...(subresource === undefined ? {} : { subresource }) }),
     namespace: group === '' && resource === 'namespaces' ? name : namespace,
     name,
   };

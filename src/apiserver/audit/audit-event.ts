@@ -1,9 +1,9 @@
 import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { isMoreThanMetadata, type AuditLevel } from './audit-policy.ts';
 import type { User } from '../authn/user.ts';
-import { type Dependent, type Exchange, headerOf } from '../http/exchange.ts';
+import { type DependentObject, type Exchange, headerOf } from '../http/exchange.ts';
 
-export interface AuditedAnswer {
+export interface AuditedResponse {
   readonly level: AuditLevel;
   readonly code: number;
   readonly contentType?: string;
@@ -22,7 +22,7 @@ const longestMessage = 1_024;
 const maxObjectBytes = 256 * 1024; // one request must not fill the log
 
 /** Builds an `audit.k8s.io/v1` Event. Header values are left out, because some of them are credentials. */
-export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): object {
+export function buildAuditEvent(exchange: Exchange, answer: AuditedResponse): object {
   const { log, request, url, method, info, auditId } = exchange;
   const { level, code, receivedMs, nowMs } = answer;
   const { address } = log;
@@ -53,7 +53,7 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
 }
 
 /** Builds the audit event for an object that the garbage collector deletes because of the request in `event`. */
-export function buildDependentEvent(event: object, { url }: Exchange, dependent: Dependent): object {
+export function buildCascadeDeleteEvent(event: object, { url }: Exchange, dependent: DependentObject): object {
   const { group, version, ...named } = dependent;
   return {
     ...event,
@@ -90,7 +90,7 @@ function describeUser(user: User | undefined): object {
 }
 
 /** Returns the message of a 403, which names the missing permission or the limit. Other errors may quote the request. */
-function explainRefusal({ body, contentType }: AuditedAnswer): object {
+function explainRefusal({ body, contentType }: AuditedResponse): object {
   if (contentType !== 'application/json' || typeof body !== 'string') return {};
   const { message } = JSON.parse(body) as { readonly message?: string }; // a Status that this server produced
   return message === undefined ? {} : { message: message.slice(0, longestMessage) };

@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { anonymousUser } from '../authn/user.ts';
-import type { Answer } from '../http/answer.ts';
+import type { HttpResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
-import { type AuditedAnswer, buildAuditEvent, buildDependentEvent } from './audit-event.ts';
+import { type AuditedResponse, buildAuditEvent, buildCascadeDeleteEvent } from './audit-event.ts';
 import { type AuditLevel, type AuditPolicy, auditLevelOf } from './audit-policy.ts';
 import { defaultAuditPolicy } from './default-audit-policy.ts';
 import { type LineFileOptions, createLineFile } from './line-file.ts';
@@ -18,7 +18,7 @@ export interface AuditLog {
   /** Called when a long-running response starts, such as that of a shell. */
   recordStart(exchange: Exchange, code: number, receivedMs: number): void;
   /** Called once, when the response ends. */
-  record(exchange: Exchange, code: number, answer: Answer | undefined, receivedMs: number): void;
+  record(exchange: Exchange, code: number, answer: HttpResponse | undefined, receivedMs: number): void;
   close(): Promise<void>;
 }
 
@@ -42,13 +42,13 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
   const { policy = defaultAuditPolicy } = options;
   const levelOf = ({ log, info }: Exchange): AuditLevel =>
     auditLevelOf(policy, { user: log.requester ?? log.sender ?? anonymousUser, info });
-  const write = (stage: string, exchange: Exchange, answer: Omit<AuditedAnswer, 'level' | 'nowMs'>): void => {
+  const write = (stage: string, exchange: Exchange, answer: Omit<AuditedResponse, 'level' | 'nowMs'>): void => {
     const level = levelOf(exchange);
     if (level === 'None') return;
     const event = buildAuditEvent(exchange, { ...answer, level, nowMs: clock.now() });
     file.write(JSON.stringify({ ...event, stage }));
     for (const dependent of exchange.log.dependents ?? [])
-      file.write(JSON.stringify(buildDependentEvent(event, exchange, dependent)));
+      file.write(JSON.stringify(buildCascadeDeleteEvent(event, exchange, dependent)));
   };
   return {
     levelOf,

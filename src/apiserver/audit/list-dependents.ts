@@ -3,7 +3,7 @@ import { networkPorts } from '../../api/generated/resources.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import { isProtectedFromDeletion } from '../admission/protection.ts';
-import type { Dependent } from '../http/exchange.ts';
+import type { DependentObject } from '../http/exchange.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -18,10 +18,10 @@ const unlisted = new Set(['events', networkPorts.plural]);
 export function listDependents(
   { ownership, registry, store }: Pick<WriteDeps, 'ownership' | 'registry' | 'store'>,
   { namespace, uid = '' }: ObjectMeta,
-): readonly Dependent[] {
+): readonly DependentObject[] {
   const kinds = [...storedKinds(registry)].filter(({ served }) => !unlisted.has(served.plural));
   const deleted = new Set([uid]);
-  const dependents: Dependent[] = [];
+  const dependents: DependentObject[] = [];
   // The loop also visits the UIDs that it adds, and so finds indirect dependents.
   for (const owner of deleted)
     for (const key of ownership?.dependentsOf(owner) ?? []) {

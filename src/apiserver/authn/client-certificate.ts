@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { memoize } from '../../base/memoize.ts';
-import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
+import { readPeerCertificate, type PeerCertificateSource } from '../../base/net/read-peer-certificate.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
@@ -16,7 +16,7 @@ export interface CertificateAuthenticatorDeps {
   readonly isMemberKey?: (memberName: string, publicKeySha256: string) => boolean;
 }
 
-export type Authenticator = (connection: Certified | undefined) => User;
+export type Authenticator = (connection: PeerCertificateSource | undefined) => User;
 
 const clientAuthUsage = '1.3.6.1.5.5.7.3.2';
 /** The groups whose certificates are checked by key instead of by date, each with the prefix of its user names. */
@@ -49,7 +49,7 @@ interface Identity {
 export function createCertificateAuthenticator(deps: CertificateAuthenticatorDeps): Authenticator {
   const parse = memoize((pems: readonly string[]) => pems.map((pem) => new X509Certificate(pem)));
   // Cached per connection, whose certificate cannot change. A signature check would be most of the cost of each request.
-  const identities = new WeakMap<Certified, Identity>();
+  const identities = new WeakMap<PeerCertificateSource, Identity>();
 
   return (connection) => {
     if (connection === undefined) return anonymousUser;
@@ -72,7 +72,7 @@ function recall(known: Identity | undefined, authorities: readonly X509Certifica
 }
 
 function identify(
-  connection: Certified,
+  connection: PeerCertificateSource,
   authorities: readonly X509Certificate[],
   deps: CertificateAuthenticatorDeps,
 ): Identity | undefined {

@@ -1,7 +1,7 @@
 import { unescape } from 'node:querystring';
 import { apiError } from '../../api/api-error.ts';
 import { controllersGroup, requesterHeader } from '../../api/names.ts';
-import { type Authorizer, checkRight } from '../authz/authorizer.ts';
+import { type Authorizer, requirePermission } from '../authz/authorizer.ts';
 import { type AnyRequest, headerOf } from '../http/exchange.ts';
 import { type User, authenticatedGroup, parseAccount, userOfAccount } from './user.ts';
 
@@ -42,7 +42,7 @@ export function checkMayActAs(user: User, { name, groups }: User, authorizer: Au
     account === undefined ? { resource: 'users', name } : { resource: 'serviceaccounts', ...account },
     ...groups.map((group) => ({ resource: 'groups', name: group })),
   ];
-  for (const other of others) checkRight(authorizer, user, { verb: 'impersonate', group: '', ...other });
+  for (const other of others) requirePermission(authorizer, user, { verb: 'impersonate', group: '', ...other });
 }
 
 function splitGroups(header: string | undefined): string[] {

@@ -1,10 +1,10 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Secret } from '../../api/builtin.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { linkRecordPlace, readLinkRecord, type LinkRecord } from '../../api/link/link-secrets.ts';
-import { isAnswering, linkUserName, parseLinkServerName } from '../../api/link/link.ts';
+import { linkRecordSecretName, readLinkRecord, type LinkRecord } from '../../api/link/link-secrets.ts';
+import { acceptsInboundRequests, linkUserName, parseLinkServerName } from '../../api/link/link.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { readPeerCertificate, type Certified } from '../../base/net/read-peer-certificate.ts';
+import { readPeerCertificate, type PeerCertificateSource } from '../../base/net/read-peer-certificate.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
@@ -29,7 +29,7 @@ export interface Links {
 }
 
 const linkPrefix = storagePrefix(musterGroup, 'clusterlinks');
-const recordKeyOf = (name: string): string => storageKey(storagePrefix('', 'secrets'), linkRecordPlace(name));
+const recordKeyOf = (name: string): string => storageKey(storagePrefix('', 'secrets'), linkRecordSecretName(name));
 
 export function createLinks(store: StoreReader): Links {
   const read = new Map<string, { readonly revisions: string; readonly known: KnownLink | undefined }>();
@@ -47,7 +47,7 @@ export function createLinks(store: StoreReader): Links {
     answering(serverName) {
       const { name, uid } = parseLinkServerName(serverName) ?? {};
       const known = name === undefined ? undefined : find(name);
-      return known !== undefined && known.record.uid === uid && isAnswering(known.link) ? known : undefined;
+      return known !== undefined && known.record.uid === uid && acceptsInboundRequests(known.link) ? known : undefined;
     },
     subscribe(changed) {
       const stops = [linkPrefix, recordKeyOf('')].map((prefix) =>
@@ -77,7 +77,7 @@ export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined
 }
 
 /** Returns the TLS server name (SNI) that the client sent, or an empty string. */
-export function serverNameOf(connection: Certified | undefined): string {
+export function serverNameOf(connection: PeerCertificateSource | undefined): string {
   const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // only TLS sockets have a servername
   return typeof servername === 'string' ? servername : '';
 }
@@ -86,12 +86,12 @@ export function serverNameOf(connection: Certified | undefined): string {
  * A client that sends a link's server name must hold the key pinned for that link, or it is rejected. The certificate's
  * other contents are ignored, so it cannot claim any other identity.
  */
-export function admitLinks(links: Links, others: Authenticator): Authenticator {
-  const keys = new WeakMap<Certified, string | undefined>();
+export function withLinkAuthentication(links: Links, others: Authenticator): Authenticator {
+  const keys = new WeakMap<PeerCertificateSource, string | undefined>();
   return (connection) => {
     const serverName = serverNameOf(connection);
     if (connection === undefined || parseLinkServerName(serverName) === undefined) return others(connection);
-    if (!keys.has(connection)) keys.set(connection, readProvenKey(connection));
+    if (!keys.has(connection)) keys.set(connection, readPeerKeySha256(connection));
     const known = links.answering(serverName);
     const pinned = known?.record.peer?.fingerprint;
     if (known === undefined || pinned === undefined || pinned !== keys.get(connection)) throw unauthorized();
@@ -103,7 +103,7 @@ export function admitLinks(links: Links, others: Authenticator): Authenticator {
 }
 
 /** Returns the SHA-256 of the peer's key, as proven by the handshake. */
-export function readProvenKey(connection: Certified | undefined): string | undefined {
+export function readPeerKeySha256(connection: PeerCertificateSource | undefined): string | undefined {
   try {
     const certificate = readPeerCertificate(connection);
     return certificate && keyFingerprint(certificate);

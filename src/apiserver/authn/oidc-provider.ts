@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { asObject, asText, asTexts, parseJson, type JsonObject } from '../../base/json-object.ts';
 import { fetchOutbound, type OutboundInit } from '../../base/net/outbound/fetch-outbound.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { createKeyCache, type KeyCacheDeps } from './oidc-keys.ts';
 
 type Form = Readonly<Record<string, string>>;
@@ -83,7 +83,7 @@ async function redeem(
     if (status === 200 && typeof body['id_token'] === 'string') return body['id_token'];
     const said = [body['error'], body['error_description']].map(asText).filter((text) => text !== '');
     const why = said.map((text) => (secret === undefined ? text : text.replaceAll(secret, '***'))).join(': ');
-    problems.add(`${status}: ${briefLine(why, 500) || 'no ID token'}`);
+    problems.add(`${status}: ${sanitizeAndTruncateLine(why, 500) || 'no ID token'}`);
     if (status !== 401 && body['error'] !== 'invalid_client') break;
   }
   throw new Error(`${url} answered ${[...problems].join('; then ')}`);

@@ -27,7 +27,7 @@ interface Holder {
  * Also accepts the certificates in `spec.certificates` of an Identity. They are consulted only after `others` has refused:
  * certificates are public, so listing a member's or an administrator's certificate must not change which user it identifies.
  */
-export function admitTrusted(deps: TrustedDeps, others: Authenticator): Authenticator {
+export function withTrustedCertificates(deps: TrustedDeps, others: Authenticator): Authenticator {
   let holders: ReadonlyMap<string, Holder> | undefined;
   return (connection) => {
     try {

@@ -17,12 +17,12 @@ export interface Authorizer {
   /** Returns the user's rules in the namespace, or cluster-wide if none is given. */
   rulesFor(user: User, namespace: string | undefined): readonly PolicyRule[];
   /** Returns the bindings that give the user's rules. `everywhere` includes those of all namespaces. */
-  grantsOf(user: User, namespace: string | typeof everywhere | undefined): Iterable<Grant>;
+  grantsOf(user: User, namespace: string | typeof anyNamespace | undefined): Iterable<Grant>;
   /** Returns the bindings whose subjects `decide` would allow. */
   grantsFor(attributes: Attributes): Iterable<Grant>;
 }
 
-export const everywhere = Symbol('all namespaces');
+export const anyNamespace = Symbol('all namespaces');
 
 export function createAuthorizer(policies: PolicyCache): Authorizer {
   const grantsOf: Authorizer['grantsOf'] = (user, namespace) =>
@@ -49,7 +49,7 @@ function* covering(
   asked: Attributes,
   counts: (binding: Binding) => boolean,
 ): Generator<Grant> {
-  const attributes = behindView(asked);
+  const attributes = toBackingResourceAttributes(asked);
   const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
   for (const grant of grants(policies, namespace, counts)) {
     if (grant.rules.some((rule) => ruleCovers(rule, attributes))) yield grant;
@@ -64,7 +64,7 @@ const behindSubresources: Readonly<Record<string, string>> = { attach: 'console'
  * Authorizes the Pod and Node views with the permissions on Instances and Members only. A role written for Pods elsewhere
  * grants nothing here, and a user who may read an Instance needs no extra rule for its Pod.
  */
-export function behindView<T extends Attributes>(attributes: T): T {
+export function toBackingResourceAttributes<T extends Attributes>(attributes: T): T {
   if (isPathAttributes(attributes) || !viewGroups.has(attributes.group)) return attributes;
   const { resource, subresource } = attributes;
   if (!Object.hasOwn(behindResources, resource)) return attributes;
@@ -86,7 +86,7 @@ export interface Grant {
 
 function* grants(
   policies: PolicyCache,
-  where: string | typeof everywhere | undefined,
+  where: string | typeof anyNamespace | undefined,
   counts: (binding: Binding) => boolean,
 ): Generator<Grant> {
   for (const binding of policies.clusterBindings()) {
@@ -94,7 +94,7 @@ function* grants(
     yield { binding, kind: 'ClusterRoleBinding', rules: policies.rulesOf(binding.role, undefined) ?? [] };
   }
   if (where === undefined) return;
-  for (const [namespace, binding] of policies.namespaceBindings(where === everywhere ? undefined : where)) {
+  for (const [namespace, binding] of policies.namespaceBindings(where === anyNamespace ? undefined : where)) {
     if (!counts(binding)) continue;
     yield { binding, kind: 'RoleBinding', namespace, rules: policies.rulesOf(binding.role, namespace) ?? [] };
   }
@@ -111,12 +111,12 @@ export function isSubject({ kind, name, namespace }: Subject, user: User): boole
 }
 
 /** Throws a 403 unless the user is authorized. */
-export function checkRight(authorizer: Authorizer, user: User, attributes: Attributes): void {
+export function requirePermission(authorizer: Authorizer, user: User, attributes: Attributes): void {
   if (!authorizer.decide(user, attributes).isAllowed) throw forbidden(user, attributes);
 }
 
 export function forbidden(user: User, asked: Attributes): Error {
-  const attributes = behindView(asked);
+  const attributes = toBackingResourceAttributes(asked);
   if (isPathAttributes(attributes)) {
     const { verb, path } = attributes;
     return apiError('Forbidden', `forbidden: User "${user.name}" cannot ${verb} path "${path}"`, {});

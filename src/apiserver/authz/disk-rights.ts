@@ -6,7 +6,7 @@ import { isPathAttributes, type Attributes } from './policy-rule.ts';
  * Maps an `export` or `import` request to the permission that it uses internally: the content of snapshots or of images. That
  * permission then authorizes the request, so no role needs a new rule. Returns undefined for any other request.
  */
-export function asContentAccess(attributes: Attributes): Attributes | undefined {
+export function toDiskContentPermission(attributes: Attributes): Attributes | undefined {
   if (isPathAttributes(attributes)) return undefined;
   // Drop the name, because the Snapshots and Images involved are not named like the instance or volume.
   const { name: _name, ...place } = attributes;

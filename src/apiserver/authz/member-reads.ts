@@ -4,7 +4,7 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import { listReferencesWithProfiles, pluralOfSource } from '../../api/instance/inputs.ts';
 import { membersGroup, systemNamespace } from '../../api/names.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
-import { mentions } from '../builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { Authorizer } from './authorizer.ts';
@@ -25,7 +25,7 @@ const readVerbs: readonly string[] = ['get', 'list', 'watch'];
  * Also lets a member read, by name, each Secret and ConfigMap that an instance on it, or moving to it, references. This is what
  * Kubernetes' node authorizer does; no role could express it.
  */
-export function withMemberReads(authorizer: Authorizer, store: StoreReader): Authorizer {
+export function withMemberSecretAccess(authorizer: Authorizer, store: StoreReader): Authorizer {
   const referrers: Referrers = new Map();
   return {
     ...authorizer,
@@ -56,7 +56,7 @@ function isReferencedOn(
   };
   const isReferrer = (entry: StoredEntry | undefined): boolean => {
     // Only the instances that name the member are decoded.
-    if (entry === undefined || !mentions(entry, JSON.stringify(member))) return false;
+    if (entry === undefined || !storedBytesInclude(entry, JSON.stringify(member))) return false;
     const { spec, status } = decodeStoredJson(entry.value) as Instance; // the Instance was validated when stored
     return (
       [status?.member, status?.move?.to].includes(member) &&

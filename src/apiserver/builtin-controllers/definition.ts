@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { definitionFinalizer, evaluateDefinition } from '../admission/definition.ts';
+import { crdFinalizer, computeCrdStatus } from '../admission/definition.ts';
 import { asDefinition, isEstablished } from '../registry/definition-kinds.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { definitionPrefix, storagePrefix } from '../registry/storage-key.ts';
@@ -7,11 +7,11 @@ import { withConditions } from '../registry/with-conditions.ts';
 import type { ControllerContext } from './controller-context.ts';
 import {
   deleteEntries,
-  editStored,
-  emptyPrefix,
+  updateStoredObject,
+  deleteObjectsUnderPrefix,
   withoutFinalizer,
   type StoredObject,
-} from './edit-stored.ts';
+} from './update-stored-object.ts';
 
 /** Deletes the objects of terminating CRDs, and then the CRDs. Establishes CRDs whose name conflict has ended. */
 export async function cleanUpDefinitions(context: ControllerContext): Promise<void> {
@@ -21,7 +21,7 @@ export async function cleanUpDefinitions(context: ControllerContext): Promise<vo
     const object = kind.codec.decode(entry);
     const { deletionTimestamp, finalizers = [] } = metadataOf(object);
     if (deletionTimestamp === undefined) await evaluateAgain(context, { kind, entry, object });
-    else if (finalizers.includes(definitionFinalizer)) await removeObjects(context, { kind, entry, object });
+    else if (finalizers.includes(crdFinalizer)) await removeObjects(context, { kind, entry, object });
   }
 }
 
@@ -29,8 +29,8 @@ export async function cleanUpDefinitions(context: ControllerContext): Promise<vo
 async function evaluateAgain(context: ControllerContext, stored: StoredObject): Promise<void> {
   const { object } = stored;
   if (isEstablished(asDefinition(object))) return;
-  const judged = { ...object, status: evaluateDefinition(object, context) };
-  if (!isDeepStrictEqual(judged, object)) await editStored(context, stored, judged);
+  const judged = { ...object, status: computeCrdStatus(object, context) };
+  if (!isDeepStrictEqual(judged, object)) await updateStoredObject(context, stored, judged);
 }
 
 async function removeObjects(context: ControllerContext, stored: StoredObject): Promise<void> {
@@ -41,14 +41,14 @@ async function removeObjects(context: ControllerContext, stored: StoredObject): 
     .map(({ name }) => context.registry.find(group, name, names.plural))
     .find((kind) => kind !== undefined);
   const remaining =
-    served === undefined ? await removeUnserved(context, prefix) : await emptyPrefix(context, served, prefix);
+    served === undefined ? await removeUnserved(context, prefix) : await deleteObjectsUnderPrefix(context, served, prefix);
   if (remaining === 0) {
-    await editStored(context, stored, withoutFinalizer(object, definitionFinalizer));
+    await updateStoredObject(context, stored, withoutFinalizer(object, crdFinalizer));
     return;
   }
   // Report progress for clients that wait for the deletion.
   const told = withConditions(object, [terminating], context.clock.now());
-  if (!isDeepStrictEqual(told, object)) await editStored(context, stored, told);
+  if (!isDeepStrictEqual(told, object)) await updateStoredObject(context, stored, told);
 }
 
 const terminating = {

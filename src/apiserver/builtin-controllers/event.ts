@@ -1,4 +1,4 @@
-import { earliestNow } from '../../base/clock.ts';
+import { nowLowerBound } from '../../base/clock.ts';
 import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { eventPrefix } from '../registry/storage-key.ts';
@@ -6,7 +6,7 @@ import { followPrefix } from '../registry/follow-prefix.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteEntries } from './edit-stored.ts';
+import { deleteEntries } from './update-stored-object.ts';
 
 interface EventLimits {
   readonly keptMs: number;
@@ -83,7 +83,7 @@ export function createEventExpiry(
         const excess = Math.min(seenMs.size - maxCount, batch.size);
         await forget([...findLargest(crowds.values()).values().take(excess)]);
       }
-      const horizonMs = earliestNow(context.clock) - keptMs;
+      const horizonMs = nowLowerBound(context.clock) - keptMs;
       if (oldestMs >= horizonMs) return;
       const old = [...seenMs].filter(([, ms]) => ms < horizonMs).map(([key]) => key);
       await forget(old.slice(0, batch.size));

@@ -6,7 +6,7 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { findDeleter } from '../registry/find-deleter.ts';
-import { editStored, removeStored, withoutFinalizer, type StoredObject } from './edit-stored.ts';
+import { updateStoredObject, deleteStoredObject, withoutFinalizer, type StoredObject } from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes objects whose owners are all gone, and releases owners that wait for their dependents. */
@@ -49,15 +49,15 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
   if (finalizers.includes('orphan')) {
     for (const dependent of dependents.filter((one) => !isRightTo(owner, one)))
       await dropReferences(context, dependent, refersToOwner);
-    await editStored(context, owner, withoutFinalizer(owner.object, 'orphan'));
+    await updateStoredObject(context, owner, withoutFinalizer(owner.object, 'orphan'));
   } else if (finalizers.includes('foregroundDeletion')) {
     for (const dependent of dependents)
-      await removeStored(context, dependent, 'Foreground', findDeleter(owner.object));
+      await deleteStoredObject(context, dependent, 'Foreground', findDeleter(owner.object));
     const isBlocking = ({ object, entry }: StoredObject): boolean =>
       context.store.get(entry.key) !== undefined &&
       ownersOf(object).some((reference) => refersToOwner(reference) && reference.blockOwnerDeletion === true);
     if (dependents.some(isBlocking)) return;
-    await editStored(context, owner, withoutFinalizer(owner.object, 'foregroundDeletion'));
+    await updateStoredObject(context, owner, withoutFinalizer(owner.object, 'foregroundDeletion'));
   }
 }
 
@@ -76,7 +76,7 @@ async function settleDependent(context: ControllerContext, dependent: StoredObje
   if (deletionTimestamp !== undefined || fates.every((fate) => fate === 'there')) {
     context.index.acquit(dependent.entry.key);
   } else if (fates.every((fate) => fate === 'gone')) {
-    await removeStored(context, dependent, 'Background', context.index.deleterOf(dependent.entry.key));
+    await deleteStoredObject(context, dependent, 'Background', context.index.deleterOf(dependent.entry.key));
   } else if (fates.includes('gone')) {
     await dropReferences(context, dependent, (reference) => fates[owners.indexOf(reference)] === 'gone');
   }
@@ -109,5 +109,5 @@ async function dropReferences(
 ): Promise<void> {
   const ownerReferences = ownersOf(dependent.object).filter((reference) => !isDropped(reference));
   const metadata = { ...metadataOf(dependent.object), ownerReferences };
-  await editStored(context, dependent, withMetadata(dependent.object, metadata));
+  await updateStoredObject(context, dependent, withMetadata(dependent.object, metadata));
 }

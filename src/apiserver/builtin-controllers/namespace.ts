@@ -5,11 +5,11 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { qualifiedResource } from '../registry/refusals.ts';
 import { namespacePrefix, storageKey } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import { editStored, emptyPrefix, readDeletion, type StoredObject } from './edit-stored.ts';
+import { updateStoredObject, deleteObjectsUnderPrefix, readDeletionState, type StoredObject } from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes the content of terminating namespaces, and then the namespaces. */
-export async function emptyNamespaces(context: ControllerContext): Promise<void> {
+export async function finalizeTerminatingNamespaces(context: ControllerContext): Promise<void> {
   const kind = context.registry.find('', 'v1', 'namespaces');
   if (kind === undefined) return;
   for (const entry of context.store.range(namespacePrefix).entries) {
@@ -27,17 +27,17 @@ async function emptyNamespace(context: ControllerContext, stored: StoredObject):
   for (const content of storedKinds(context.registry)) {
     if (!content.served.namespaced) continue;
     const prefix = storageKey(content.prefix, { namespace: name, name: '' });
-    const count = await emptyPrefix(context, content, prefix);
+    const count = await deleteObjectsUnderPrefix(context, content, prefix);
     if (count === 0) continue;
     remaining.push(`${qualifiedResource(content.served)} has ${count} resource instances`);
     countFinalizers(context, { prefix, held });
   }
   if (remaining.length === 0) {
-    await editStored(context, stored, { ...namespace, spec: { finalizers: [] } });
+    await updateStoredObject(context, stored, { ...namespace, spec: { finalizers: [] } });
     return;
   }
   const told = withConditions(namespace, describeRemaining(remaining, held), context.clock.now());
-  if (!isDeepStrictEqual(told, namespace)) await editStored(context, stored, told);
+  if (!isDeepStrictEqual(told, namespace)) await updateStoredObject(context, stored, told);
 }
 
 interface HeldContent {
@@ -48,7 +48,7 @@ interface HeldContent {
 
 function countFinalizers({ store }: ControllerContext, { prefix, held }: HeldContent): void {
   for (const entry of store.range(prefix).entries) {
-    for (const finalizer of readDeletion(entry).finalizers) {
+    for (const finalizer of readDeletionState(entry).finalizers) {
       held.set(finalizer, (held.get(finalizer) ?? 0) + 1);
     }
   }

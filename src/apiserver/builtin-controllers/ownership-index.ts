@@ -42,13 +42,13 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
     },
     put(key, entry, previous) {
       forget(key);
-      const uids = mentions(entry, '"ownerReferences":[') ? listOwners(entry) : [];
+      const uids = storedBytesInclude(entry, '"ownerReferences":[') ? listOwners(entry) : [];
       if (uids.length > 0) {
         owners.set(key, uids);
         suspects.add(key);
       }
       for (const uid of uids) dependents.set(uid, (dependents.get(uid) ?? new Set()).add(key));
-      if (mentions(entry, '"foregroundDeletion"') || mentions(entry, '"orphan"')) waiting.add(key);
+      if (storedBytesInclude(entry, '"foregroundDeletion"') || storedBytesInclude(entry, '"orphan"')) waiting.add(key);
       else waiting.delete(key);
       if (uids.length === 0) deleters.delete(key);
       if (entry !== undefined || previous === undefined || dependents.size === 0) return;
@@ -80,7 +80,7 @@ function readMetadata(entry: StoredEntry | undefined): Partial<ObjectMeta> {
 }
 
 /** Searching the bytes is far cheaper than decoding every object. A false positive costs only one extra check. */
-export function mentions(entry: StoredEntry | undefined, text: string): boolean {
+export function storedBytesInclude(entry: StoredEntry | undefined, text: string): boolean {
   if (entry === undefined) return false;
   const { buffer, byteOffset, byteLength } = entry.value;
   return Buffer.from(buffer, byteOffset, byteLength).includes(text);

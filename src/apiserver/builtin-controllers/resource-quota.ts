@@ -8,7 +8,7 @@ import type { ControllerContext } from './controller-context.ts';
 /**
  * Writes that add usage update the quota's status themselves. This pass catches deletions and the usage that hosts report.
  */
-export async function countQuotas(context: ControllerContext): Promise<void> {
+export async function recountQuotaUsage(context: ControllerContext): Promise<void> {
   const { quotas, term, signal } = context;
   for (const quota of [...quotas.list()]) {
     const { entry, object, limits, namespace } = quota;

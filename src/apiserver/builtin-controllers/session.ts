@@ -1,6 +1,6 @@
 import { listSessions } from '../web/session-store.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteEntries } from './edit-stored.ts';
+import { deleteEntries } from './update-stored-object.ts';
 
 const everyMs = 30_000;
 const maxAtOnce = 100;

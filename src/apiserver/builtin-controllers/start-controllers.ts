@@ -6,9 +6,9 @@ import type { ControllerContext, ControllerDeps } from './controller-context.ts'
 import { cleanUpDefinitions } from './definition.ts';
 import { createEventExpiry } from './event.ts';
 import { collectGarbage } from './garbage-collector.ts';
-import { emptyNamespaces } from './namespace.ts';
+import { finalizeTerminatingNamespaces } from './namespace.ts';
 import { createOwnershipIndex } from './ownership-index.ts';
-import { countQuotas } from './resource-quota.ts';
+import { recountQuotaUsage } from './resource-quota.ts';
 import { makeDefaultServiceAccounts } from './service-account.ts';
 import { createSessionSweep } from './session.ts';
 import { createTokenSecrets } from './token-secret.ts';
@@ -48,11 +48,11 @@ async function runControllers(deps: ControllerDeps, term: number, signal: AbortS
   const index = open(createOwnershipIndex(store));
   const waker = open(createWaker(store, clock));
   const controllers: readonly Controller[] = [
-    emptyNamespaces,
+    finalizeTerminatingNamespaces,
     makeDefaultServiceAccounts,
     cleanUpDefinitions,
     collectGarbage,
-    countQuotas,
+    recountQuotaUsage,
     open(createEventExpiry(store)).expireEvents,
     open(createTokenSecrets(store)).reconcileTokenSecrets,
     createSessionSweep(),

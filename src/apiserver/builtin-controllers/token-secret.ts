@@ -11,8 +11,8 @@ import { storagePrefix } from '../registry/storage-key.ts';
 import { accountNameOf, tokenSecret } from '../schema/builtin/secret.ts';
 import { type JsonObject, asObject, asText } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { editStored, removeStored } from './edit-stored.ts';
-import { mentions } from './ownership-index.ts';
+import { updateStoredObject, deleteStoredObject } from './update-stored-object.ts';
+import { storedBytesInclude } from './ownership-index.ts';
 
 interface TokenSecrets {
   /**
@@ -24,7 +24,7 @@ interface TokenSecrets {
 }
 
 const secretPrefix = storagePrefix('', 'secrets');
-const isAsking = (entry: StoredEntry | undefined): boolean => mentions(entry, `"${tokenSecret.type}"`);
+const isAsking = (entry: StoredEntry | undefined): boolean => storedBytesInclude(entry, `"${tokenSecret.type}"`);
 
 /** Reconciles only after a token Secret, a ServiceAccount or the cluster's CA has changed. */
 export function createTokenSecrets(store: StoreReader): TokenSecrets {
@@ -76,13 +76,13 @@ async function reconcileTokenSecret(
   if (account === undefined) {
     const fields = { secret: `${metadata.namespace ?? ''}/${metadata.name}` };
     context.logger.info(fields, 'deleting the token of a deleted ServiceAccount');
-    await removeStored(context, { kind, object: secret }, 'Background');
+    await deleteStoredObject(context, { kind, object: secret }, 'Background');
     return;
   }
   // The ServiceAccount is being deleted, so its tokens are already invalid, and new ones would be too.
   if (account.deletionTimestamp !== undefined) return;
   const filled = await fill(context, secret, account);
-  if (filled !== undefined) await editStored(context, { kind, entry }, filled);
+  if (filled !== undefined) await updateStoredObject(context, { kind, entry }, filled);
 }
 
 /** Returns the ServiceAccount that the annotations name. One with the same name but another uid does not match. */

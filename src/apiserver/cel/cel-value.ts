@@ -52,7 +52,7 @@ export class CelOptional {
   }
 }
 
-export const absent = new CelOptional(undefined);
+export const emptyOptional = new CelOptional(undefined);
 
 export class CelTypeValue {
   readonly type: CelType;
@@ -82,12 +82,12 @@ export abstract class CelMap {
 }
 
 /** A map that an expression created. */
-export class CelEntries extends CelMap {
+export class CelConstructedMap extends CelMap {
   readonly #entries: ReadonlyMap<string, readonly [CelValue, CelValue]>;
 
   constructor(entries: Iterable<readonly [CelValue, CelValue]>) {
     super();
-    this.#entries = new Map([...entries].map((entry) => [keyText(entry[0]), entry]));
+    this.#entries = new Map([...entries].map((entry) => [canonicalMapKey(entry[0]), entry]));
   }
 
   get size(): number {
@@ -99,12 +99,12 @@ export class CelEntries extends CelMap {
   }
 
   get(key: CelValue): CelValue | undefined {
-    return this.#entries.get(keyText(key))?.[1];
+    return this.#entries.get(canonicalMapKey(key))?.[1];
   }
 }
 
 /** Numbers of different types are the same key when they are equal. */
-export function keyText(key: CelValue): string {
+export function canonicalMapKey(key: CelValue): string {
   if (typeof key === 'string') return `s${key}`;
   if (typeof key === 'boolean') return `b${key}`;
   if (typeof key === 'bigint') return `n${key}`;

@@ -14,7 +14,7 @@ import type { Expression, Literal } from './expression.ts';
 import { type FunctionTable, typeNames } from './function-table.ts';
 import { type MacroChecker, expandMacro } from './macros.ts';
 import type { Overload } from './overload.ts';
-import { type Bindings, assign, renameVariables, substitute } from './type-bindings.ts';
+import { type Bindings, unifyTypes, renameVariables, substitute } from './type-bindings.ts';
 import type { SelectMode, TypedNode } from './typed-node.ts';
 
 export interface CheckInput {
@@ -108,7 +108,7 @@ export class Checker implements MacroChecker {
   }
 
   #unify(wanted: CelType, given: CelType): boolean {
-    const bindings = assign(this.#bindings, wanted, given);
+    const bindings = unifyTypes(this.#bindings, wanted, given);
     if (bindings === undefined) return false;
     this.#bindings = bindings;
     return true;
@@ -247,7 +247,7 @@ export class Checker implements MacroChecker {
     const suffix = `$${this.#freshCount}`;
     let bindings: Bindings | undefined = this.#bindings;
     for (const [index, wanted] of candidate.args.entries()) {
-      bindings = assign(bindings, renameVariables(wanted, suffix), types[index] ?? celTypes.dyn);
+      bindings = unifyTypes(bindings, renameVariables(wanted, suffix), types[index] ?? celTypes.dyn);
       if (bindings === undefined) return [];
     }
     return [{ candidate, bindings, result: substitute(bindings, renameVariables(candidate.result, suffix)) }];

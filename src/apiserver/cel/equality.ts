@@ -7,7 +7,7 @@ import {
   CelTypeValue,
   CelUint,
   type CelValue,
-  keyText,
+  canonicalMapKey,
 } from './cel-value.ts';
 
 type List = readonly CelValue[];
@@ -116,7 +116,7 @@ function textOf(value: CelValue): string {
     const members = [...value.keys()].map((key) => `${textOf(key)}:${textOf(value.get(key) ?? null)}`);
     return JSON.stringify(members.toSorted());
   }
-  if (!Array.isArray(value)) return keyText(value);
+  if (!Array.isArray(value)) return canonicalMapKey(value);
   const items = (value as List).map(textOf);
   return JSON.stringify(identities.has(value as List) ? items.toSorted() : items);
 }

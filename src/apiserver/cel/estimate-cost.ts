@@ -1,6 +1,6 @@
 import type { CelType, Variables } from './cel-type.ts';
 import { sizeOf } from './cel-value.ts';
-import { roundCost } from './evaluate-fold.ts';
+import { iterationCost } from './evaluate-fold.ts';
 import type { Fold, TypedNode } from './typed-node.ts';
 
 export interface Estimate {
@@ -138,7 +138,7 @@ function estimateFold(node: Fold, known: Known): Estimate {
   }
   const predicate = node.predicate === undefined ? undefined : estimate(node.predicate, inside);
   const body = node.body === undefined ? undefined : estimate(node.body, inside);
-  const perRound = roundCost + (predicate?.cost ?? 0) + (body?.cost ?? 0);
+  const perRound = iterationCost + (predicate?.cost ?? 0) + (body?.cost ?? 0);
   const isList = node.type.kind === 'list' || node.type.kind === 'map';
   return {
     cost: range.cost + range.size * perRound,

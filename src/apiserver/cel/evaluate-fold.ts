@@ -1,11 +1,11 @@
 import type { CelBudget } from './cel-budget.ts';
 import { CelEvaluationError } from './cel-error.ts';
-import { CelEntries, CelMap, type CelValue, keyText } from './cel-value.ts';
+import { CelConstructedMap, CelMap, type CelValue, canonicalMapKey } from './cel-value.ts';
 import type { Scope } from './scope.ts';
 import type { Fold, TypedNode } from './typed-node.ts';
 
 /** The overhead of each iteration: the loop condition, and the update of the accumulator. */
-export const roundCost = 3;
+export const iterationCost = 3;
 
 export interface FoldContext {
   readonly budget: CelBudget;
@@ -33,7 +33,7 @@ export function evaluateFold(node: Fold, scope: Scope | undefined, context: Fold
         isTaken(node, round, context) ? [evaluate(bodyOf(node), round.scope)] : [],
       );
     case 'transformMap':
-      return new CelEntries(
+      return new CelConstructedMap(
         rounds.flatMap((round) =>
           isTaken(node, round, context) ? [[round.key, evaluate(bodyOf(node), round.scope)] as const] : [],
         ),
@@ -81,7 +81,7 @@ function decide(node: Fold, rounds: readonly Round[], context: FoldContext, deci
 }
 
 function isTaken({ predicate }: Fold, { scope }: Round, { budget, evaluate }: FoldContext): boolean {
-  budget.spend(roundCost);
+  budget.spend(iterationCost);
   if (predicate === undefined) return true;
   const value = evaluate(predicate, scope);
   if (typeof value === 'boolean') return value;
@@ -95,13 +95,13 @@ function mergeEntries(node: Fold, rounds: readonly Round[], context: FoldContext
     const entries = context.evaluate(bodyOf(node), round.scope);
     if (!(entries instanceof CelMap)) throw new CelEvaluationError('no such overload');
     for (const key of entries.keys()) {
-      const text = keyText(key);
+      const text = canonicalMapKey(key);
       if (merged.has(text))
         throw new CelEvaluationError(`insert failed: key ${text.slice(1)} already exists`);
       merged.set(text, [key, entries.get(key) ?? null]);
     }
   }
-  return new CelEntries(merged.values());
+  return new CelConstructedMap(merged.values());
 }
 
 function bodyOf({ body, range }: Fold): TypedNode {

@@ -1,13 +1,13 @@
 import type { CelBudget } from './cel-budget.ts';
 import { CelEvaluationError } from './cel-error.ts';
 import {
-  CelEntries,
+  CelConstructedMap,
   CelMap,
   CelOptional,
   type CelValue,
-  absent,
+  emptyOptional,
   hasType,
-  keyText,
+  canonicalMapKey,
   sizeOf,
 } from './cel-value.ts';
 import { evaluateFold } from './evaluate-fold.ts';
@@ -77,7 +77,7 @@ function evaluateSelect(node: Kind<'select'>, scope: Scope | undefined, budget: 
   budget.spend(1);
   const operand = evaluate(node.operand, scope, budget);
   const holder = operand instanceof CelOptional ? operand.value : operand;
-  if (holder === undefined) return node.mode === 'test' ? false : absent;
+  if (holder === undefined) return node.mode === 'test' ? false : emptyOptional;
   if (!(holder instanceof CelMap)) throw new CelEvaluationError('no such overload');
   const found = holder.get(node.field);
   if (node.mode === 'test') return found !== undefined;
@@ -92,7 +92,7 @@ function evaluateIndex(node: Kind<'index'>, scope: Scope | undefined, budget: Ce
   const key = evaluate(node.key, scope, budget);
   const isOptional = node.isOptional || operand instanceof CelOptional;
   const holder = operand instanceof CelOptional ? operand.value : operand;
-  if (holder === undefined) return absent;
+  if (holder === undefined) return emptyOptional;
   const found = findItem(holder, key);
   if (isOptional) return optional(found);
   if (found !== undefined) return found;
@@ -102,22 +102,22 @@ function evaluateIndex(node: Kind<'index'>, scope: Scope | undefined, budget: Ce
 }
 
 function optional(value: CelValue | undefined): CelOptional {
-  return value === undefined ? absent : new CelOptional(value);
+  return value === undefined ? emptyOptional : new CelOptional(value);
 }
 
 function findItem(holder: CelValue, key: CelValue): CelValue | undefined {
   if (holder instanceof CelMap) {
-    if (keyText(key) === 'x') throw new CelEvaluationError('unsupported key type');
+    if (canonicalMapKey(key) === 'x') throw new CelEvaluationError('unsupported key type');
     return holder.get(key);
   }
   if (!Array.isArray(holder)) throw new CelEvaluationError('no such overload');
-  const digits = /^n(-?\d+)$/u.exec(keyText(key))?.[1];
+  const digits = /^n(-?\d+)$/u.exec(canonicalMapKey(key))?.[1];
   if (digits === undefined) throw new CelEvaluationError('unsupported index type');
   return (holder as readonly CelValue[])[Number(digits)];
 }
 
 function showKey(key: CelValue): string {
-  return keyText(key).slice(1);
+  return canonicalMapKey(key).slice(1);
 }
 
 function evaluateCall(node: Kind<'call'>, scope: Scope | undefined, budget: CelBudget): CelValue {
@@ -150,14 +150,14 @@ function evaluateMap({ entries }: Kind<'map'>, scope: Scope | undefined, budget:
   const found = entries.flatMap(({ key: keyNode, value: valueNode, isOptional }) => {
     const key = evaluate(keyNode, scope, budget);
     const value = evaluate(valueNode, scope, budget);
-    const text = keyText(key);
+    const text = canonicalMapKey(key);
     if (text === 'x' || typeof key === 'number') throw new CelEvaluationError('unsupported key type');
     if (seen.has(text)) throw new CelEvaluationError(`Failed with repeated key: ${text.slice(1)}`);
     seen.add(text);
     const inner = isOptional ? contentOf(value) : value;
     return inner === undefined ? [] : [[key, inner] as const];
   });
-  return new CelEntries(found);
+  return new CelConstructedMap(found);
 }
 
 function contentOf(value: CelValue): CelValue | undefined {
@@ -181,7 +181,7 @@ function evaluateLogic(node: Kind<'and' | 'or'>, scope: Scope | undefined, budge
 function evaluateBind(node: Kind<'bind'>, scope: Scope | undefined, budget: CelBudget): CelValue {
   const given = evaluate(node.value, scope, budget);
   const value = node.mode === 'plain' ? given : contentOf(given);
-  if (value === undefined) return absent;
+  if (value === undefined) return emptyOptional;
   const result = evaluate(node.body, { name: node.name, value, outer: scope }, budget);
   return node.mode === 'map' ? new CelOptional(result) : result;
 }

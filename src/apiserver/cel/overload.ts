@@ -19,11 +19,11 @@ type Price = Pick<Overload, 'cost'> & Partial<Pick<Overload, 'size'>>;
 
 /** A function that costs nothing beyond its call. */
 export function overload(signature: string, run: Run): Overload {
-  return costing({ cost: () => 0 }, signature, run);
+  return overloadWithCost({ cost: () => 0 }, signature, run);
 }
 
 /** Defines a function with a cost. The evaluator checks the arguments against the signature before it calls `run`. */
-export function costing({ cost, size = sumOf }: Price, signature: string, run: Run): Overload {
+export function overloadWithCost({ cost, size = sumOf }: Price, signature: string, run: Run): Overload {
   return { ...parseSignature(signature), run, cost, size };
 }
 
@@ -35,9 +35,9 @@ export function sumOf(sizes: readonly number[]): number {
 }
 
 /** The cost of reading every character of every argument once. Ten characters are one step. */
-export const scan = { cost: (sizes: readonly number[]): number => Math.ceil(sumOf(sizes) * 0.1) };
+export const stringScanCost = { cost: (sizes: readonly number[]): number => Math.ceil(sumOf(sizes) * 0.1) };
 /** The cost of visiting every item of the first argument once. */
-export const walk = { cost: ([size = 0]: readonly number[]): number => size };
+export const listTraversalCost = { cost: ([size = 0]: readonly number[]): number => size };
 
 const namedTypes: Readonly<Record<string, CelType>> = { ...celTypes, null_type: celTypes.null };
 const builders: Readonly<Record<string, (first: CelType, second: CelType) => CelType>> = {

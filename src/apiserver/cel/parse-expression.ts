@@ -7,7 +7,7 @@ import { type Token, tokenize } from './tokenize.ts';
 const maxDepth = 250;
 const maxLength = 100_000;
 /** Words that no expression can use as a name. */
-export const reserved: ReadonlySet<string> = new Set([
+export const reservedWords: ReadonlySet<string> = new Set([
   ...['true', 'false', 'null', 'in', 'as', 'break', 'const', 'continue', 'else', 'for', 'function'],
   ...['if', 'import', 'let', 'loop', 'package', 'namespace', 'return', 'var', 'void', 'while'],
 ]);
@@ -172,7 +172,7 @@ class Parser {
   #parseName(token: Token, dot: string): Expression {
     const { text, offset } = token;
     if (text === 'in') throw this.#refuse(token, "Syntax error: mismatched input 'in'");
-    if (reserved.has(text)) throw this.#refuse(token, `reserved identifier: ${text}`);
+    if (reservedWords.has(text)) throw this.#refuse(token, `reserved identifier: ${text}`);
     const opening = this.#take('(');
     if (opening === undefined) return { kind: 'name', offset, name: dot + text };
     return { kind: 'call', offset: opening.offset, name: text, args: this.#parseList(')') };

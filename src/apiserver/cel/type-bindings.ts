@@ -4,7 +4,7 @@ import { type CelType, celTypes, isDyn } from './cel-type.ts';
 export type Bindings = ReadonlyMap<string, CelType>;
 
 /** Returns the bindings under which `given` is assignable to `wanted`, or undefined if there are none. */
-export function assign(bindings: Bindings, wanted: CelType, given: CelType): Bindings | undefined {
+export function unifyTypes(bindings: Bindings, wanted: CelType, given: CelType): Bindings | undefined {
   const left = lookUp(bindings, wanted);
   const right = lookUp(bindings, given);
   if (right.kind === 'variable') return bind(bindings, right.name, left);
@@ -22,7 +22,7 @@ function assignSameKind(bindings: Bindings, left: CelType, right: CelType): Bind
   const given = innerOf(right);
   let known: Bindings | undefined = bindings;
   for (const [index, inner] of innerOf(left).entries()) {
-    known = known && assign(known, inner, given[index] ?? celTypes.dyn);
+    known = known && unifyTypes(known, inner, given[index] ?? celTypes.dyn);
   }
   return known;
 }

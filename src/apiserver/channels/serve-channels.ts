@@ -4,8 +4,8 @@ import type { Clock } from '../../base/clock.ts';
 import { untilWritten } from '../../base/until-written.ts';
 import { startKeepalive } from './keepalive.ts';
 import { isTrue } from '../http/request-info.ts';
-import { resizeProgram, showProgram, type ServedProgram } from './served-program.ts';
-import { takeWebSocket, type UpgradeRequest } from './take-connection.ts';
+import { resizeProcessTerminal, streamProcessOutput, type AttachedProcess } from './attached-process.ts';
+import { upgradeToWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 export interface ChannelRequest extends UpgradeRequest {
   /** The request's query, which specifies the streams that the client wants. */
@@ -16,7 +16,7 @@ export interface ChannelRequest extends UpgradeRequest {
 }
 
 /** The abort reason when another connection has resumed the client's session. */
-export class TakenUp extends Error {
+export class SessionResumedElsewhere extends Error {
   override readonly name = 'TakenUp';
 }
 
@@ -38,10 +38,10 @@ const clientSetupMs = 100;
 export async function serveChannels(
   asked: ChannelRequest,
   protocol: string,
-  program: ServedProgram,
+  program: AttachedProcess,
   signal: AbortSignal,
 ): Promise<void> {
-  const socket = await takeWebSocket(asked, protocol);
+  const socket = await upgradeToWebSocket(asked, protocol);
   let isCut = false;
   const closed = new Promise<void>((resolve) => {
     socket.once('close', (code) => {
@@ -52,7 +52,7 @@ export async function serveChannels(
   socket.on('error', () => socket.terminate());
   const cut = (): void => {
     isCut = socket.readyState === socket.OPEN;
-    if (signal.reason instanceof TakenUp)
+    if (signal.reason instanceof SessionResumedElsewhere)
       socket.close(closeCodes.takenUp, 'another connection has resumed the session');
     else socket.close(closeCodes.goingAway, 'the server is closing the session');
   };
@@ -66,7 +66,7 @@ export async function serveChannels(
   }
   // Clients wait for a first message of any kind to know that the program is running.
   await send(socket, channels.stdout, Buffer.alloc(0));
-  const shown = showProgram(program, (channel, content) => send(socket, channel, content));
+  const shown = streamProcessOutput(program, (channel, content) => send(socket, channel, content));
   const end = (): void => {
     socket.close(closeCodes.done);
     asked.finish?.();
@@ -76,7 +76,7 @@ export async function serveChannels(
 }
 
 /** Feeds the client's input to the program, or EOF if stdin was not requested. Returns a function that stops this. */
-function feed(socket: WebSocket, program: ServedProgram, { query, clock }: ChannelRequest): () => void {
+function feed(socket: WebSocket, program: AttachedProcess, { query, clock }: ChannelRequest): () => void {
   const { stdin } = program;
   const end = (): void => {
     if (!stdin.writableEnded) stdin.end();
@@ -100,7 +100,7 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
     if (channel === channels.stdin) {
       if (content.length > 0 && stdin.writable && !stdin.write(content)) pause();
     } else if (channel === channels.resize) {
-      if (content.length <= maxResizeBytes) resizeProgram(program, content.toString());
+      if (content.length <= maxResizeBytes) resizeProcessTerminal(program, content.toString());
     } else if (channel === channels.signal) program.signal(content[0] ?? 0);
     else if (channel === channels.close && content[0] === channels.stdin) end();
   });

@@ -3,10 +3,10 @@ import { createDeadline } from '../../base/deadline.ts';
 import { isTrue } from '../http/request-info.ts';
 import { pipeOrDiscard } from './pipe-or-discard.ts';
 import type { ChannelRequest } from './serve-channels.ts';
-import { resizeProgram, type ServedProgram, showProgram } from './served-program.ts';
+import { resizeProcessTerminal, type AttachedProcess, streamProcessOutput } from './attached-process.ts';
 import { SpdyConnection } from './spdy/spdy-connection.ts';
 import type { SpdyStream } from './spdy/spdy-stream.ts';
-import { takeSpdy } from './take-connection.ts';
+import { upgradeToSpdy } from './take-connection.ts';
 
 const openMs = 30_000; // Kubernetes' timeout for opening all streams
 const closeMs = 5_000;
@@ -21,14 +21,14 @@ const names = new Map<number, string>([
 export async function serveStreams(
   asked: ChannelRequest,
   protocol: string,
-  program: ServedProgram,
+  program: AttachedProcess,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock } = asked;
   const wanted = chooseStreams(asked.query);
   const streams = new Map<string, SpdyStream>();
   const complete = Promise.withResolvers<undefined>();
-  const connection = await takeSpdy(asked, protocol);
+  const connection = await upgradeToSpdy(asked, protocol);
   const spdy = new SpdyConnection(connection, clock, (stream) => {
     const name = stream.headers.get('streamtype') ?? '';
     if (!wanted.includes(name) || streams.has(name)) {
@@ -51,7 +51,7 @@ export async function serveStreams(
   // parse the stream unless a complete Status follows.
   streams.get('error')?.write(' ');
   feed(streams, program);
-  const shown = showProgram(program, async (channel, content) => {
+  const shown = streamProcessOutput(program, async (channel, content) => {
     await streams.get(names.get(channel) ?? '')?.send(content);
   });
   await Promise.race([over, shown.then(() => Promise.all([...streams.values()].map(endStream)))]);
@@ -72,7 +72,7 @@ function chooseStreams(query: URLSearchParams): readonly string[] {
   ];
 }
 
-function feed(streams: ReadonlyMap<string, SpdyStream>, program: ServedProgram): void {
+function feed(streams: ReadonlyMap<string, SpdyStream>, program: AttachedProcess): void {
   const stdin = streams.get('stdin');
   if (stdin === undefined) program.stdin.end();
   else pipeOrDiscard(stdin, program.stdin);
@@ -80,7 +80,7 @@ function feed(streams: ReadonlyMap<string, SpdyStream>, program: ServedProgram):
   streams.get('resize')?.on('data', (chunk: Buffer) => {
     const lines = `${message}${chunk.toString('latin1')}`.split('\n');
     message = (lines.pop() ?? '').slice(0, maxResizeLength);
-    for (const line of lines) resizeProgram(program, line);
+    for (const line of lines) resizeProcessTerminal(program, line);
   });
 }
 

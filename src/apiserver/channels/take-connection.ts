@@ -33,7 +33,7 @@ export function chooseProtocol(request: IncomingMessage, ours: readonly string[]
   throw apiError('BadRequest', `no protocol in common: this server has ${ours.join(' and ')}`);
 }
 
-export async function takeWebSocket(
+export async function upgradeToWebSocket(
   { request, response }: UpgradeRequest,
   protocol: string,
 ): Promise<WebSocket> {
@@ -53,8 +53,8 @@ export async function takeWebSocket(
 }
 
 /** Returns the connection that carries SPDY: the upgraded one, or a tunnel inside a WebSocket. */
-export async function takeSpdy(upgrade: UpgradeRequest, protocol: string): Promise<Duplex> {
-  if (!isSpdy(upgrade.request)) return createWebSocketStream(await takeWebSocket(upgrade, protocol));
+export async function upgradeToSpdy(upgrade: UpgradeRequest, protocol: string): Promise<Duplex> {
+  if (!isSpdy(upgrade.request)) return createWebSocketStream(await upgradeToWebSocket(upgrade, protocol));
   const { connection, head } = upgrade.response.takeOver();
   connection.setKeepAlive(true, keepAliveMs);
   connection.write(

@@ -1,7 +1,7 @@
 import { memoize } from '../../base/memoize.ts';
 import { parseAccept } from '../http/accept.ts';
-import { type Answer, jsonAnswer, unknownPath } from '../http/answer.ts';
-import { documentAnswer } from '../http/document.ts';
+import { type HttpResponse, jsonResponse, unknownPathResponse } from '../http/answer.ts';
+import { cachedDocumentResponse } from '../http/document.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
@@ -17,7 +17,7 @@ import { type DiscoveredVersion, discoverVersions } from './resource-list.ts';
 
 export interface Discovery {
   /** Serves `/api`, `/apis` and the paths directly below them. Returns undefined for other paths. */
-  answer(exchange: Exchange): Answer | undefined;
+  answer(exchange: Exchange): HttpResponse | undefined;
 }
 
 export function createDiscovery(
@@ -40,28 +40,28 @@ function answerCore(
   exchange: Exchange,
   versions: readonly DiscoveredVersion[],
   [version, ...rest]: readonly string[],
-): Answer | undefined {
+): HttpResponse | undefined {
   if (rest.length > 0) return undefined;
   if (version !== undefined) return orUnknown(findResourceList(versions, '', version));
   const host = headerOf(exchange.request, ':authority') ?? headerOf(exchange.request, 'host') ?? '';
-  return answerAggregated(exchange, versions, true) ?? jsonAnswer(200, buildApiVersions(host));
+  return answerAggregated(exchange, versions, true) ?? jsonResponse(200, buildApiVersions(host));
 }
 
 function answerGroups(
   exchange: Exchange,
   versions: readonly DiscoveredVersion[],
   [group, version, ...rest]: readonly string[],
-): Answer | undefined {
+): HttpResponse | undefined {
   if (rest.length > 0) return undefined;
   if (group === undefined) {
-    return answerAggregated(exchange, versions, false) ?? jsonAnswer(200, buildGroupList(versions));
+    return answerAggregated(exchange, versions, false) ?? jsonResponse(200, buildGroupList(versions));
   }
   if (version === undefined) return orUnknown(findGroup(versions, group));
   return orUnknown(findResourceList(versions, group, version));
 }
 
-function orUnknown(document: object | undefined): Answer {
-  return document === undefined ? unknownPath : jsonAnswer(200, document);
+function orUnknown(document: object | undefined): HttpResponse {
+  return document === undefined ? unknownPathResponse : jsonResponse(200, document);
 }
 
 /** Answers in the version that the client asks for, because any other one would break it silently. */
@@ -69,7 +69,7 @@ function answerAggregated(
   exchange: Exchange,
   versions: readonly DiscoveredVersion[],
   isCore: boolean,
-): Answer | undefined {
+): HttpResponse | undefined {
   for (const { type, parameters } of parseAccept(headerOf(exchange.request, 'accept'))) {
     if (type !== 'application/json' && type !== '*/*') continue;
     const version = parameters.get('v') ?? '';
@@ -82,7 +82,7 @@ function answerAggregated(
     if (version !== 'v2' && version !== 'v2beta1') continue;
     const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
     const body = JSON.stringify(buildAggregated(versions, version, isCore));
-    return documentAnswer(exchange, { contentType, body });
+    return cachedDocumentResponse(exchange, { contentType, body });
   }
   return undefined;
 }

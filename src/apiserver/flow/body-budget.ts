@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { Counts } from '../../base/counts.ts';
+import { KeyedCounters } from '../../base/counts.ts';
 import { findRateLimitKey } from '../authn/user.ts';
 import { tooManyRequests } from './flow-control.ts';
 
@@ -45,7 +45,7 @@ export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
 };
 
 /** The memory that one request body uses, from its first byte until the request ends. */
-export interface BodyHold extends Disposable {
+export interface BodyMemoryReservation extends Disposable {
   readonly capacity: BodyQuota;
   /** Throws if the budget does not allow this many more bytes. */
   take(bytes: number): void;
@@ -54,8 +54,8 @@ export interface BodyHold extends Disposable {
 }
 
 /** Budgets the memory for request bodies by class of sender, so that neither one sender nor all together can exhaust it. */
-export function createBodyBudget(): { open(address: string): BodyHold } {
-  const held = { strangers: new Counts(), users: new Counts(), cluster: new Counts() };
+export function createBodyBudget(): { open(address: string): BodyMemoryReservation } {
+  const held = { strangers: new KeyedCounters(), users: new KeyedCounters(), cluster: new KeyedCounters() };
   return {
     open(address) {
       const state: { sender: BodySender; holder: string; bytes: number } = {

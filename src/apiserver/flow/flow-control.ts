@@ -1,6 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
-import { Counts } from '../../base/counts.ts';
+import { KeyedCounters } from '../../base/counts.ts';
 import { type User, anonymousUser, findRateLimitKey } from '../authn/user.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 
@@ -73,9 +73,9 @@ export function levelOf(user: User, info: RequestInfo): LevelName {
 class Level {
   readonly #name: LevelName;
   readonly #limits: LevelLimits;
-  readonly #requests = new Counts();
-  readonly #streams = new Counts();
-  readonly #streamShares = new Counts();
+  readonly #requests = new KeyedCounters();
+  readonly #streams = new KeyedCounters();
+  readonly #streamShares = new KeyedCounters();
   #rejected = 0;
 
   constructor(name: LevelName, limits: LevelLimits) {

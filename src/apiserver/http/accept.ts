@@ -48,7 +48,7 @@ const objectShapes: readonly Representation['shape'][] = ['metadata', 'object', 
 const listShapes: readonly Representation['shape'][] = ['metadata-list', 'object', 'table'];
 
 /** Chooses the response format, and throws if the client accepts none. A review (`isQuestion`) has no Table form. */
-export function chooseShape(
+export function negotiateResponseFormat(
   { request, url }: Exchange,
   { verb, subresource }: ResourceRequest,
   isQuestion: boolean,

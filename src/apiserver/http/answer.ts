@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Status } from '../../api/api-error.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import { endEarlyAnswer, isStillSending, writeAll } from './early-answer.ts';
+import { endEarlyResponse, isStillSending, writeAll } from './early-answer.ts';
 import { indentJson, wantsIndented } from './indent-json.ts';
 import { type AnyResponse, type Exchange, headerOf, sendHead, writeChunk } from './exchange.ts';
 
@@ -11,7 +11,7 @@ const gzipThresholdBytes = 128 * 1024; // for smaller bodies, compressing costs 
 const maxWarnings = { total: 4096, each: 256 }; // characters, as in Kubernetes
 const compress = promisify(gzip);
 
-export interface Answer {
+export interface HttpResponse {
   readonly code: number;
   readonly contentType: string;
   readonly body: Uint8Array | string;
@@ -20,7 +20,7 @@ export interface Answer {
   readonly isFinal?: boolean;
 }
 
-export function jsonAnswer(code: number, value: unknown, headers?: Record<string, string>): Answer {
+export function jsonResponse(code: number, value: unknown, headers?: Record<string, string>): HttpResponse {
   return {
     code,
     contentType: 'application/json',
@@ -29,23 +29,23 @@ export function jsonAnswer(code: number, value: unknown, headers?: Record<string
   };
 }
 
-export function textAnswer(code: number, text: string): Answer {
+export function textResponse(code: number, text: string): HttpResponse {
   return { code, contentType: 'text/plain; charset=utf-8', body: text };
 }
 
 /** Unknown paths are answered in plain text: kubectl turns exactly that into "doesn't have a resource type". */
-export const unknownPath: Answer = textAnswer(404, '404 page not found\n');
+export const unknownPathResponse: HttpResponse = textResponse(404, '404 page not found\n');
 
-export function statusAnswer(status: Status): Answer {
+export function statusResponse(status: Status): HttpResponse {
   const retryAfter = status.details?.retryAfterSeconds;
-  return jsonAnswer(
+  return jsonResponse(
     status.code ?? 200,
     status,
     retryAfter === undefined ? {} : { 'retry-after': String(retryAfter) },
   );
 }
 
-export async function send(exchange: Exchange, answer: Answer): Promise<void> {
+export async function send(exchange: Exchange, answer: HttpResponse): Promise<void> {
   const { request, response, method } = exchange;
   const isEarly = method !== 'HEAD' && isStillSending(request);
   const isIndented = answer.contentType === 'application/json' && wantsIndented(exchange);
@@ -63,7 +63,7 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
   });
   if (isEarly) {
     await untilTaken(exchange, writeAll(response, body));
-    endEarlyAnswer(exchange);
+    endEarlyResponse(exchange);
     return;
   }
   endWith(response, method === 'HEAD' ? undefined : body);
@@ -136,7 +136,7 @@ function escapeQuoted(text: string): string {
   return text.replace(/[^\x20-\x7e]/g, '?').replace(/["\\]/g, String.raw`\$&`);
 }
 
-function isWorthPacking({ isFinal }: Answer, { length }: Buffer): boolean {
+function isWorthPacking({ isFinal }: HttpResponse, { length }: Buffer): boolean {
   return isFinal !== true && length > gzipThresholdBytes;
 }
 

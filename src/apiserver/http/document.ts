@@ -1,5 +1,5 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import type { Answer } from './answer.ts';
+import type { HttpResponse } from './answer.ts';
 import { type Exchange, headerOf } from './exchange.ts';
 
 /** A document that clients cache. Its bytes change only with the kinds. */
@@ -11,7 +11,7 @@ export interface CachedDocument {
 }
 
 /** Responds with 304 if the client already has the document. */
-export function documentAnswer(exchange: Exchange, document: CachedDocument): Answer {
+export function cachedDocumentResponse(exchange: Exchange, document: CachedDocument): HttpResponse {
   const { contentType, body, hash = sha256Hex(body) } = document;
   const etag = `"${hash}"`;
   const headers = { etag, vary: 'Accept, Accept-Encoding' };

@@ -14,7 +14,7 @@ export function isStillSending(request: AnyRequest): boolean {
  * Ends a response that was written before the request was complete. The kernel would answer further request data with a TCP
  * reset, which can overtake the response, so that data is read and discarded for a while.
  */
-export function endEarlyAnswer({ request, response, clock }: Exchange): void {
+export function endEarlyResponse({ request, response, clock }: Exchange): void {
   const { stream } = request as { readonly stream?: ServerHttp2Stream };
   if (stream !== undefined) response.end();
   const finish = (): void => {

@@ -55,7 +55,7 @@ export function internalError(auditId: string): Status {
  * Hides the host's paths in the error for a namespaced request, even from a member or controller, which may pass it on to a
  * tenant. Validation errors are left alone, because they only quote the submitted object.
  */
-export function hideInStatus(
+export function redactHostPathsInStatus(
   status: Status,
   { info, url }: Pick<Exchange, 'info' | 'url'>,
   hide: HideHostPaths | undefined,

@@ -1,15 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { constants, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
-import type { Certified } from '../../base/net/read-peer-certificate.ts';
+import type { PeerCertificateSource } from '../../base/net/read-peer-certificate.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { User } from '../authn/user.ts';
-import type { BodyHold } from '../flow/body-budget.ts';
+import type { BodyMemoryReservation } from '../flow/body-budget.ts';
 import type { RequestInfo } from './request-info.ts';
 
 export type AnyRequest = Http2ServerRequest | IncomingMessage;
 export type AnyResponse = Http2ServerResponse | ServerResponse;
 
-export interface Dependent {
+export interface DependentObject {
   readonly group: string;
   readonly version: string;
   readonly resource: string;
@@ -37,7 +37,7 @@ export interface RequestLog {
   /** Set by an update that succeeded. A function, so that only an audited request pays for the comparison. */
   listChangedFields?: () => readonly string[];
   /** Present if the request is audited. A deletion adds the objects that the garbage collector will delete because of it. */
-  dependents?: Dependent[];
+  dependents?: DependentObject[];
   /** Set if the audit policy logs bodies. */
   keepsBody?: boolean;
   requestBody?: Buffer;
@@ -65,7 +65,7 @@ export interface Exchange {
   /** Await this between the stages of a write, so that a large object does not block the event loop for the whole write. */
   readonly pace: () => Promise<void>;
   /** The memory budget of the request's body. */
-  readonly body: BodyHold;
+  readonly body: BodyMemoryReservation;
   /** The response's Audit-Id header, which identifies the log line. */
   readonly auditId: string;
   /** The request's log fields, filled in as they become known. */
@@ -73,9 +73,9 @@ export interface Exchange {
 }
 
 /** Returns the request's connection. In HTTP/2, `request.socket` is a proxy that lacks the certificate methods. */
-export function connectionOf(request: AnyRequest): Certified | undefined {
+export function connectionOf(request: AnyRequest): PeerCertificateSource | undefined {
   const stream = 'stream' in request ? request.stream : undefined;
-  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // TLS or internal
+  return (stream === undefined ? request.socket : stream.session?.socket) as PeerCertificateSource | undefined; // TLS or internal
 }
 
 export function headerOf(request: AnyRequest, name: string): string | undefined {
@@ -95,7 +95,7 @@ export function sendHead(response: AnyResponse, code: number, headers: Record<st
 }
 
 /** Aborts a partly written response, so that the client does not take it for complete. */
-export function breakOff(response: AnyResponse): void {
+export function abortResponse(response: AnyResponse): void {
   // An HTTP/2 stream that is merely destroyed looks complete to the client.
   if ('stream' in response) response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
   else response.destroy();

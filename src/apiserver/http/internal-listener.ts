@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { duplexPair, type Duplex } from 'node:stream';
-import type { Certified } from '../../base/net/read-peer-certificate.ts';
+import type { PeerCertificateSource } from '../../base/net/read-peer-certificate.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { User } from '../authn/user.ts';
-import { containFaults } from './contain-faults.ts';
+import { catchListenerErrors } from './catch-listener-errors.ts';
 import { acceptUpgrades, upgradeOptions } from './upgrade.ts';
 
 const userKey = Symbol('user');
@@ -21,12 +21,12 @@ const likeSocket = {
 };
 
 /** Returns the user for whom this process opened the connection. Nothing from the network can set that. */
-export function findInnerUser(connection: object | undefined): User | undefined {
+export function findInternalConnectionUser(connection: object | undefined): User | undefined {
   return (connection as { [userKey]?: User } | undefined)?.[userKey]; // set in `connect`
 }
 
 /** Returns the address of the client on whose behalf this process opened the connection. */
-export function findInnerAddress(connection: object): string | undefined {
+export function findOriginalClientAddress(connection: object): string | undefined {
   return (connection as { [addressKey]?: string })[addressKey]; // set in `connect`
 }
 
@@ -43,12 +43,12 @@ export function createInternalListener(
 ): InternalListener {
   const server = createServer({ ...upgradeOptions, maxHeaderSize }, listen);
   acceptUpgrades(server);
-  containFaults(server, logger);
+  catchListenerErrors(server, logger);
   const open = new Set<Duplex>();
   return {
     connect(sender, address) {
       const [client, served] = duplexPair();
-      const shown: Certified & { [userKey]?: User } =
+      const shown: PeerCertificateSource & { [userKey]?: User } =
         sender instanceof X509Certificate
           ? { getPeerCertificate: () => sender }
           : { getPeerCertificate: () => null, [userKey]: sender };

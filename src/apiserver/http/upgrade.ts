@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { AnyResponse } from './exchange.ts';
 
 /** An upgraded connection, and the bytes that the client has already sent on it. */
-export interface TakenConnection {
+export interface UpgradedConnection {
   readonly connection: Socket;
   readonly head: Buffer;
 }
@@ -27,7 +27,7 @@ export class UpgradeResponse extends ServerResponse {
     this.once('finish', () => request.socket.end());
   }
 
-  takeOver(): TakenConnection {
+  takeOver(): UpgradedConnection {
     const connection = this.#connection;
     this.detachSocket(this.req.socket);
     this.statusCode = 101;

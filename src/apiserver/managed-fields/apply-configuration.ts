@@ -7,9 +7,9 @@ import { recordUpdate } from './record-update.ts';
 import { withoutServerOwned } from './server-owned.ts';
 import { equalSets, type FieldSet, isEmptySet, subtract, subtractTrees, uniteAll } from './sets/field-set.ts';
 import type { PathElement } from './sets/path-element.ts';
-import { createComparison, findLosses, keepOwners, retypeManagers } from './transfer-ownership.ts';
+import { createComparison, findOwnershipLosses, dropEmptyManagers, adaptManagersToSchema } from './transfer-ownership.ts';
 import { fieldSetOf } from './typed/field-set-of.ts';
-import { type FieldType, stepInto } from './typed/field-type.ts';
+import { type FieldType, resolveChildType } from './typed/field-type.ts';
 import { mergeValues } from './typed/merge-values.ts';
 import { removeFields } from './typed/remove-fields.ts';
 
@@ -27,7 +27,7 @@ export interface ApplyRequest {
   readonly applyDefaults: (object: JsonObject) => JsonObject;
 }
 
-export type Applied =
+export type ApplyResult =
   | { readonly kind: 'applied'; readonly object: JsonObject; readonly managers: readonly Manager[] }
   | { readonly kind: 'conflict'; readonly conflicts: readonly Conflict[] };
 
@@ -35,7 +35,7 @@ export type Applied =
  * Server-side apply: merges the configuration into the live object, and removes the fields that this manager applied
  * before, now omits, and no other manager owns. The result is not validated yet.
  */
-export function applyConfiguration(request: ApplyRequest): Applied {
+export function applyConfiguration(request: ApplyRequest): ApplyResult {
   const { live, configuration, self, isForced, time, findType } = request;
   const type = findType(self.apiVersion);
   assert(type !== undefined, `no type for ${self.apiVersion}, which is being served`);
@@ -58,19 +58,19 @@ export function applyConfiguration(request: ApplyRequest): Applied {
 
   // Apply defaults before comparing, or a default inside an atomic value would look like a change.
   const object = request.applyDefaults(kept as JsonObject); // both of its parts were objects
-  const losses = findLosses(others, createComparison({ before: live, after: object, findType }));
+  const losses = findOwnershipLosses(others, createComparison({ before: live, after: object, findType }));
   const conflicts = losses
     .filter((loss) => !isEmptySet(loss.conflicts))
     .map(({ manager, conflicts: fields }) => ({ manager, fields }));
   if (conflicts.length > 0 && !isForced) return { kind: 'conflict', conflicts };
   const applier = keepApplier(previous, { ...self, time, fields: withoutServerOwned(claimed) });
-  const managersAfter = keepOwners([...losses.map(({ rest }) => rest), applier]);
+  const managersAfter = dropEmptyManagers([...losses.map(({ rest }) => rest), applier]);
   return { kind: 'applied', object, managers: managersAfter };
 }
 
 /** An object may have no managers before its first apply. Its existing fields are then assigned to `before-first-apply`. */
 function withFirstOwner({ live, managers, self, time, findType }: ApplyRequest): readonly Manager[] {
-  if (managers.length > 0) return retypeManagers(managers, findType);
+  if (managers.length > 0) return adaptManagersToSchema(managers, findType);
   if (Object.keys(live).length === 0) return managers;
   const first: ManagerIdentity = {
     name: 'before-first-apply',
@@ -104,7 +104,7 @@ function dropAbandoned(merged: unknown, { abandoned, owned, type }: Abandonment)
 function withNamedParents(set: FieldSet, type: FieldType): FieldSet {
   const children = new Map<PathElement, FieldSet>();
   for (const [element, child] of set.children) {
-    const { type: below, isNamed } = stepInto(type, element);
+    const { type: below, isNamed } = resolveChildType(type, element);
     const deeper = withNamedParents(child, below);
     children.set(element, isNamed && !deeper.isMember ? { ...deeper, isMember: true } : deeper);
   }

@@ -1,11 +1,11 @@
-import { type Applied, type ApplyRequest, applyConfiguration } from './apply-configuration.ts';
+import { type ApplyResult, type ApplyRequest, applyConfiguration } from './apply-configuration.ts';
 import { refuseConflicts } from './conflicts.ts';
 import { fieldsOfLastApplied, migratingManager, rewriteLastApplied } from './last-applied.ts';
 import { decodeStoredManagers } from './manager.ts';
 import { isEmptySet, subtract } from './sets/field-set.ts';
 import { managedFieldsOf } from './managed-fields-of.ts';
 
-type Success = Extract<Applied, { readonly kind: 'applied' }>;
+type Success = Extract<ApplyResult, { readonly kind: 'applied' }>;
 
 /**
  * Runs a server-side apply, or throws a 409 with every conflict. Fields from kubectl's own client-side apply do not

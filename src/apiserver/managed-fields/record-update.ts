@@ -4,7 +4,7 @@ import type { FindType } from './field-types.ts';
 import { isSameManager, type Manager, type ManagerIdentity } from './manager.ts';
 import { withoutServerOwned } from './server-owned.ts';
 import { emptySet, isEmptySet, subtract, union } from './sets/field-set.ts';
-import { createComparison, findLosses, keepOwners, retypeManagers } from './transfer-ownership.ts';
+import { createComparison, findOwnershipLosses, dropEmptyManagers, adaptManagersToSchema } from './transfer-ownership.ts';
 
 export interface UpdateRecord {
   /** An empty object for a create. */
@@ -22,12 +22,12 @@ export interface UpdateRecord {
  */
 export function recordUpdate(record: UpdateRecord): readonly Manager[] {
   const { before, after, self, time, findType } = record;
-  const managers = retypeManagers(record.managers, findType);
+  const managers = adaptManagersToSchema(record.managers, findType);
   const compare = createComparison({ before, after, findType });
   const others = managers.filter((manager) => !isSameManager(manager, self));
-  const kept = findLosses(others, compare).map(({ rest }) => rest);
+  const kept = findOwnershipLosses(others, compare).map(({ rest }) => rest);
   const writer = recordWriter(managers.find((manager) => isSameManager(manager, self)));
-  return capManagers(keepOwners(writer === undefined ? kept : [...kept, writer]));
+  return capManagers(dropEmptyManagers(writer === undefined ? kept : [...kept, writer]));
 
   function recordWriter(previous: Manager | undefined): Manager | undefined {
     const difference = compare(self.apiVersion);

@@ -3,7 +3,7 @@ import type { FindType } from './field-types.ts';
 import { type Manager, withFields } from './manager.ts';
 import { type FieldSet, intersect, isEmptySet, subtract, union } from './sets/field-set.ts';
 import { compareValues, type Difference } from './typed/compare-values.ts';
-import { retypeFields } from './typed/retype-fields.ts';
+import { adaptFieldsToSchema } from './typed/adapt-fields-to-schema.ts';
 
 export interface Change {
   readonly before: unknown;
@@ -12,7 +12,7 @@ export interface Change {
 }
 
 /** The fields that one manager loses to another's write. */
-export interface Loss {
+export interface OwnershipLoss {
   readonly manager: Manager;
   /** Fields whose value changed. An applier needs force to take them. */
   readonly conflicts: FieldSet;
@@ -37,10 +37,10 @@ export function createComparison({
 }
 
 /** Managers of a version that is no longer served are dropped, because their fields cannot be interpreted. */
-export function findLosses(
+export function findOwnershipLosses(
   others: readonly Manager[],
   compare: (apiVersion: string) => Difference | undefined,
-): Loss[] {
+): OwnershipLoss[] {
   const findWritten = memoize(({ added, changed }: Difference) => union(changed, added));
   // The work for a manager depends only on its own fields, because a client may send thousands of managers.
   return others.flatMap((manager) => {
@@ -53,13 +53,13 @@ export function findLosses(
 }
 
 /** Adapts the managers' fields to the current schema. */
-export function retypeManagers(managers: readonly Manager[], findType: FindType): Manager[] {
+export function adaptManagersToSchema(managers: readonly Manager[], findType: FindType): Manager[] {
   return managers.map((manager) => {
     const type = findType(manager.apiVersion);
-    return type === undefined ? manager : withFields(manager, retypeFields(manager.fields, type));
+    return type === undefined ? manager : withFields(manager, adaptFieldsToSchema(manager.fields, type));
   });
 }
 
-export function keepOwners(managers: readonly Manager[]): Manager[] {
+export function dropEmptyManagers(managers: readonly Manager[]): Manager[] {
   return managers.filter(({ fields }) => !isEmptySet(fields));
 }

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import type { Registry } from 'prom-client';
-import { addReadMetric } from './read-metrics.ts';
+import { addScrapeTimeMetric } from './read-metrics.ts';
 
 const metrics: readonly (readonly [name: string, help: string, read: () => number])[] = [
   ['process_cpu_seconds_total', 'CPU time, user and system.', readCpuSeconds],
@@ -29,7 +29,7 @@ const metrics: readonly (readonly [name: string, help: string, read: () => numbe
  * timer, and an idle member should do no work.
  */
 export function addProcessMetrics(registers: Registry[]): void {
-  for (const [name, help, read] of metrics) addReadMetric(registers, name, help, read);
+  for (const [name, help, read] of metrics) addScrapeTimeMetric(registers, name, help, read);
 }
 
 function readCpuSeconds(): number {

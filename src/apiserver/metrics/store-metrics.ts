@@ -1,6 +1,6 @@
 import type { Registry } from 'prom-client';
 import type { Store, StoreStatistics } from '../../consensus/store/store.ts';
-import { addReadMetric } from './read-metrics.ts';
+import { addScrapeTimeMetric } from './read-metrics.ts';
 
 type NumberName = {
   [K in keyof StoreStatistics]: StoreStatistics[K] extends number ? K : never;
@@ -42,7 +42,7 @@ const counters: Descriptions = {
 /** The store keeps its own counters, which are read at each scrape. */
 export function addStoreMetrics(registers: Registry[], store: Store): void {
   const add = (name: string, help: string, read: () => number): void =>
-    addReadMetric(registers, `muster_store_${name}`, help, read);
+    addScrapeTimeMetric(registers, `muster_store_${name}`, help, read);
   for (const [name, [field, help]] of Object.entries({ ...gauges, ...counters }))
     add(name, help, () => store.readStatistics()[field] * (field.endsWith('Ms') ? 0.001 : 1));
   add('leading', 'Whether this member is the leader.', () => Number(store.readStatistics().isLeading));

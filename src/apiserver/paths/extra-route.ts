@@ -1,4 +1,4 @@
-import type { Answer } from '../http/answer.ts';
+import type { HttpResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 
 /** Routes that the embedding program adds to the API server, such as those for joining. */
@@ -10,5 +10,5 @@ export interface ExtraRoute {
   /** For a public route: returns the ClusterLink whose key the caller presented. */
   findLink?(exchange: Exchange): string | undefined;
   /** May throw an `ApiError`. Returns undefined if it has written the response itself. */
-  handle(exchange: Exchange): Promise<Answer | undefined>;
+  handle(exchange: Exchange): Promise<HttpResponse | undefined>;
 }

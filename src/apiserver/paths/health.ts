@@ -1,7 +1,7 @@
 import { succeedsWithin } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
+import { type HttpResponse, textResponse, unknownPathResponse } from '../http/answer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { PathHandler } from './path-handler.ts';
 
@@ -37,7 +37,7 @@ export function createHealthHandler(
     if (checks === undefined || rest.length > 0) return undefined;
     if (check === undefined) return report(name, checks, url.searchParams);
     const single = checks.get(check);
-    return single === undefined ? unknownPath : report(name, new Map([[check, single]]), url.searchParams);
+    return single === undefined ? unknownPathResponse : report(name, new Map([[check, single]]), url.searchParams);
   };
 }
 
@@ -59,7 +59,7 @@ function readinessChecks({ store, registry, clock, stopping }: HealthDeps): Reco
   };
 }
 
-async function report(endpoint: string, checks: Checks, query: URLSearchParams): Promise<Answer> {
+async function report(endpoint: string, checks: Checks, query: URLSearchParams): Promise<HttpResponse> {
   const excluded = new Set(query.getAll('exclude').filter((name) => name !== ''));
   const findings = await Promise.all(
     [...checks].map(async ([name, check]) => {
@@ -76,8 +76,8 @@ async function report(endpoint: string, checks: Checks, query: URLSearchParams):
     `${endpoint} check ${isGood ? 'passed' : 'failed'}`,
   ];
   const text = `${listing.join('\n')}\n`;
-  if (!isGood) return textAnswer(500, text);
-  return textAnswer(200, query.has('verbose') ? text : 'ok');
+  if (!isGood) return textResponse(500, text);
+  return textResponse(200, query.has('verbose') ? text : 'ok');
 }
 
 function warnings(unknown: readonly string[]): readonly string[] {

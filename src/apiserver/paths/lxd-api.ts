@@ -3,15 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { isCrossSite } from '../../base/net/is-cross-site.ts';
-import type { Certified } from '../../base/net/read-peer-certificate.ts';
+import type { PeerCertificateSource } from '../../base/net/read-peer-certificate.ts';
 import { serverNameOf } from '../authn/links.ts';
 import { impersonate } from '../authn/impersonation.ts';
 import { type User, anonymousUser } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { FlowControl } from '../flow/flow-control.ts';
-import { type Answer, jsonAnswer } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/answer.ts';
 import { statusOfError } from '../http/error-status.ts';
-import { type Exchange, breakOff, connectionOf } from '../http/exchange.ts';
+import { type Exchange, abortResponse, connectionOf } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 import { asUpgrade } from '../http/upgrade.ts';
 import type { InitialSync } from '../registry/fresh-state.ts';
@@ -57,7 +57,7 @@ export async function serveLxdRequest(
   info: RequestInfo,
   lxd: LxdHandler,
   deps: LxdDeps,
-): Promise<Answer | undefined> {
+): Promise<HttpResponse | undefined> {
   try {
     refuseCrossSite(exchange);
     await serve(exchange, await admit(exchange, info, lxd, deps), lxd, deps);
@@ -67,7 +67,7 @@ export async function serveLxdRequest(
     if (status === undefined || exchange.response.headersSent) throw error;
     const unused = { status: '', status_code: 0, operation: '', metadata: null };
     const { code = 500, message } = status;
-    return jsonAnswer(code, { type: 'error', ...unused, error_code: code, error: message });
+    return jsonResponse(code, { type: 'error', ...unused, error_code: code, error: message });
   }
 }
 
@@ -105,7 +105,7 @@ async function admit(
 async function authenticate(
   exchange: Exchange,
   deps: LxdDeps,
-  connection?: Certified,
+  connection?: PeerCertificateSource,
 ): Promise<User | undefined> {
   const sender = await identifyWithoutCookie(exchange, deps, connection).catch(ignoreReasons('Unauthorized'));
   if (sender === undefined || sender.user === anonymousUser) return undefined;
@@ -126,7 +126,7 @@ async function serve(
   deps: LxdDeps,
 ): Promise<void> {
   const { request, response, signal, log } = exchange;
-  const checkOn = (connection?: Certified) => async (): Promise<boolean> =>
+  const checkOn = (connection?: PeerCertificateSource) => async (): Promise<boolean> =>
     lxd.isEnabled() &&
     isDeepStrictEqual(await authenticate(exchange, deps, connection).catch(() => null), user);
   let check = checkOn();
@@ -141,7 +141,7 @@ async function serve(
     },
   };
   const stop = endWhenForbidden(deps.clock, { isStillAllowed }, () => {
-    if (asUpgrade(response) === undefined) breakOff(response);
+    if (asUpgrade(response) === undefined) abortResponse(response);
     else request.socket.destroy();
   });
   try {
@@ -153,7 +153,7 @@ async function serve(
 }
 
 /** Copies a connection's client certificate and SNI name, so that it can be authenticated again after it has closed. */
-function copyHandshake(connection: Certified | undefined): Certified & { readonly servername: string } {
+function copyHandshake(connection: PeerCertificateSource | undefined): PeerCertificateSource & { readonly servername: string } {
   const certificate = connection?.getPeerCertificate() ?? null;
   return { getPeerCertificate: () => certificate, servername: serverNameOf(connection) };
 }

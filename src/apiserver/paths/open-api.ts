@@ -1,8 +1,8 @@
 import { apiError } from '../../api/api-error.ts';
 import { memoize } from '../../base/memoize.ts';
 import { parseAccept } from '../http/accept.ts';
-import { type Answer, jsonAnswer, unknownPath } from '../http/answer.ts';
-import { documentAnswer } from '../http/document.ts';
+import { type HttpResponse, jsonResponse, unknownPathResponse } from '../http/answer.ts';
+import { cachedDocumentResponse } from '../http/document.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import {
   type OpenApiDocuments,
@@ -23,14 +23,14 @@ export function createOpenApiHandler(registry: KindRegistry): PathHandler {
   return (exchange) => {
     const path = exchange.url.pathname.replace(/\/$/, '');
     if (path === '/openapi/v2') return answerV2(exchange, documents());
-    if (path === '/openapi/v3') return jsonAnswer(200, documents().index());
+    if (path === '/openapi/v3') return jsonResponse(200, documents().index());
     return path.startsWith(v3Prefix)
       ? answerV3(exchange, documents(), path.slice(v3Prefix.length))
       : undefined;
   };
 }
 
-function answerV2(exchange: Exchange, documents: OpenApiDocuments): Answer {
+function answerV2(exchange: Exchange, documents: OpenApiDocuments): HttpResponse {
   const { accepted, sent } = v2ProtobufTypes;
   const jsonTypes = ['*/*', 'application/*', 'application/json'];
   const wanted = parseAccept(headerOf(exchange.request, 'accept')).find(
@@ -41,19 +41,19 @@ function answerV2(exchange: Exchange, documents: OpenApiDocuments): Answer {
     throw apiError('NotAcceptable', `only the following media types are accepted: ${types}`);
   }
   return wanted.type === accepted
-    ? documentAnswer(exchange, { contentType: sent, ...documents.v2Protobuf() })
-    : documentAnswer(exchange, { contentType: 'application/json', ...documents.v2() });
+    ? cachedDocumentResponse(exchange, { contentType: sent, ...documents.v2Protobuf() })
+    : cachedDocumentResponse(exchange, { contentType: 'application/json', ...documents.v2() });
 }
 
-function answerV3(exchange: Exchange, documents: OpenApiDocuments, path: string): Answer {
+function answerV3(exchange: Exchange, documents: OpenApiDocuments, path: string): HttpResponse {
   const document = documents.v3(path);
-  if (document === undefined) return unknownPath;
+  if (document === undefined) return unknownPathResponse;
   const wanted = exchange.url.searchParams.get('hash');
   if (wanted !== null && wanted !== '' && wanted !== document.hash) {
     const location = `${v3Prefix}${path}?hash=${document.hash}`;
     return { code: 301, contentType: 'text/plain', body: '', headers: { location } };
   }
-  const answer = documentAnswer(exchange, { contentType: 'application/json', ...document });
+  const answer = cachedDocumentResponse(exchange, { contentType: 'application/json', ...document });
   // A response to a URL with a hash may be cached forever, because its content never changes.
   return wanted === null || wanted === ''
     ? answer

@@ -1,10 +1,10 @@
-import { type Answer, jsonAnswer } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ApiMetrics } from '../metrics/api-metrics.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 
 /** Serves one family of non-resource paths. Returns undefined for any other path. */
-export type PathHandler = (exchange: Exchange) => Answer | Promise<Answer> | undefined;
+export type PathHandler = (exchange: Exchange) => HttpResponse | Promise<HttpResponse> | undefined;
 
 /** `GET /metrics`. It is subject to RBAC, because it reveals the names of kinds and what users do. */
 export function createMetricsHandler(
@@ -12,7 +12,7 @@ export function createMetricsHandler(
   formatMore = () => Promise.resolve(''),
 ): PathHandler {
   const { contentType } = metrics;
-  const answer = async (): Promise<Answer> => {
+  const answer = async (): Promise<HttpResponse> => {
     const [own, more] = await Promise.all([metrics.format(), formatMore()]);
     return { code: 200, contentType, body: own + more };
   };
@@ -34,7 +34,7 @@ export function createVersionHandler(musterVersion: string): PathHandler {
     compiler: 'node',
     platform: `linux/${process.arch === 'x64' ? 'amd64' : process.arch}`,
   };
-  return ({ url }) => (/^\/version\/?$/.test(url.pathname) ? jsonAnswer(200, document) : undefined);
+  return ({ url }) => (/^\/version\/?$/.test(url.pathname) ? jsonResponse(200, document) : undefined);
 }
 
 const fixedPaths = [
@@ -51,6 +51,6 @@ export function createIndexHandler(registry: KindRegistry): PathHandler {
       `/apis/${group}`,
       `/apis/${group}/${version}`,
     ]);
-    return jsonAnswer(200, { paths: [...new Set([...fixedPaths, ...groupPaths])].toSorted() });
+    return jsonResponse(200, { paths: [...new Set([...fixedPaths, ...groupPaths])].toSorted() });
   };
 }

@@ -7,13 +7,13 @@ import { FairQueue } from '../../base/fair-queue.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
-import { parseEntry, passes, type AuditFilter } from '../audit/audit-entry.ts';
+import { parseEntry, matchesAuditFilter, type AuditFilter } from '../audit/audit-entry.ts';
 import type { LineFileOptions } from '../audit/line-file.ts';
 import { readLines } from '../audit/read-lines.ts';
 import { findRateLimitKey } from '../authn/user.ts';
-import { behindView, type Authorizer } from '../authz/authorizer.ts';
+import { toBackingResourceAttributes, type Authorizer } from '../authz/authorizer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
-import { checkVerb, findResource, type Query, type Question } from './query.ts';
+import { checkVerb, findResource, type Query, type QueryRequest } from './query.ts';
 
 /** The other members, queried with the cluster's own identity. */
 export interface OtherMembers {
@@ -68,12 +68,12 @@ async function readPage(
   const { lines, tornCount, ...page } = await readLines(log, { cursor, sinceMs: filter.sinceMs });
   const entries = lines.flatMap((line) => parseEntry(line, member) ?? []);
   const unreadableCount = tornCount + lines.length - entries.length;
-  return { ...page, unreadableCount, items: entries.filter((entry) => passes(entry, filter)) };
+  return { ...page, unreadableCount, items: entries.filter((entry) => matchesAuditFilter(entry, filter)) };
 }
 
 function passOn(
   { others }: AuditQueryDeps,
-  { parameters, namespace, signal }: Question,
+  { parameters, namespace, signal }: QueryRequest,
   member: string,
   { sinceMs }: AuditFilter,
 ): Promise<object> {
@@ -91,7 +91,7 @@ function passOn(
   );
 }
 
-function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
+function readFilter(deps: AuditQueryDeps, question: QueryRequest): AuditFilter {
   const { parameters, namespace } = question;
   const kind = parameters.get('kind');
   const since = parameters.get('since');
@@ -102,7 +102,7 @@ function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
     namespace,
     sinceMs: Math.max(sinceMs, findEarliestMs(deps, question)),
     user: parameters.get('user') ?? undefined,
-    kind: kind === null ? undefined : behindView({ verb: '', ...findResource(deps.registry, kind) }),
+    kind: kind === null ? undefined : toBackingResourceAttributes({ verb: '', ...findResource(deps.registry, kind) }),
     name: parameters.get('name') ?? undefined,
     verbs: parameters.getAll('verb').map(checkVerb),
     isDenied: parameters.get('denied') === 'true',
@@ -113,7 +113,7 @@ function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
  * Without cluster-wide permission, hide entries from before the namespace was created: an earlier one may have had another
  * tenant.
  */
-function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: Question): number {
+function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: QueryRequest): number {
   const all = { verb: 'list', group: musterGroup, resource: auditEvents.plural };
   if (authorizer.decide(user, all).isAllowed) return 0;
   const created = viewStore(store).get(namespaces, { name: namespace ?? '' })?.metadata.creationTimestamp;

@@ -3,11 +3,11 @@ import { musterGroup } from '../../api/meta.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { listLogins } from '../authn/identities.ts';
 import { authenticatedGroup, parseAccount, userOfAccount, type User } from '../authn/user.ts';
-import { checkRight, everywhere, isSubject, type Authorizer, type Grant } from '../authz/authorizer.ts';
+import { requirePermission, anyNamespace, isSubject, type Authorizer, type Grant } from '../authz/authorizer.ts';
 import type { Subject } from '../authz/parse-policy.ts';
 import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
-import { checkVerb, findResource, type Query, type Question } from './query.ts';
+import { checkVerb, findResource, type Query, type QueryRequest } from './query.ts';
 
 interface PermissionDeps {
   readonly authorizer: Authorizer;
@@ -31,12 +31,12 @@ export function createPermissionsQuery(deps: PermissionDeps): Query {
 
 function findWhoCan(
   { authorizer, registry, store }: PermissionDeps,
-  question: Question,
+  question: QueryRequest,
 ): readonly Permission[] {
   const attributes = readAttributes(registry, question);
   // Permission to query one namespace does not cover cluster-scoped resources or other namespaces.
   const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
-  checkRight(authorizer, question.user, {
+  requirePermission(authorizer, question.user, {
     verb: 'list',
     group: musterGroup,
     resource: permissions.plural,
@@ -56,7 +56,7 @@ function findWhoCan(
   );
 }
 
-function readAttributes(registry: KindRegistry, { parameters, namespace: asked }: Question): Attributes {
+function readAttributes(registry: KindRegistry, { parameters, namespace: asked }: QueryRequest): Attributes {
   const verb = checkVerb(parameters.get('verb') ?? '');
   const path = parameters.get('path');
   if (path !== null) return { verb, path };
@@ -78,11 +78,11 @@ function readAttributes(registry: KindRegistry, { parameters, namespace: asked }
 
 function findWhatCan(
   { authorizer, store }: PermissionDeps,
-  { parameters, namespace }: Question,
+  { parameters, namespace }: QueryRequest,
 ): readonly Permission[] {
   const known = findUser(store, parameters.get('user') ?? '');
   const user = { ...known, groups: [...known.groups, ...parameters.getAll('group')] };
-  return [...authorizer.grantsOf(user, namespace ?? everywhere)].flatMap((grant) => {
+  return [...authorizer.grantsOf(user, namespace ?? anyNamespace)].flatMap((grant) => {
     const subject = grant.binding.subjects.find((one) => isSubject(one, user));
     return subject === undefined ? [] : [{ ...describe(grant, subject), rules: grant.rules }];
   });

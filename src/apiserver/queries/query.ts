@@ -8,9 +8,9 @@ import type { User } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 
 /** Serves a list that is computed instead of stored. RBAC treats it like any other list. */
-export type Query = (question: Question) => object | Promise<object>;
+export type Query = (question: QueryRequest) => object | Promise<object>;
 
-export interface Question {
+export interface QueryRequest {
   readonly user: User;
   /** Absent for the whole cluster. */
   readonly namespace: string | undefined;

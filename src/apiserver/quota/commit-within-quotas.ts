@@ -7,13 +7,13 @@ import type { User } from '../authn/user.ts';
 import { type Write, type WriteResult, commitWrite } from '../registry/commit-write.ts';
 import { forbiddenWrite, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { eventPrefix, type ObjectPlace, prefixOf } from '../registry/storage-key.ts';
+import { eventPrefix, type NamespacedName, prefixOf } from '../registry/storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
-import { compareUse, type CountedWrite, type Difference } from './evaluate-write.ts';
+import { computeUsageChange, type CountedWrite, type UsageChange } from './evaluate-write.ts';
 import { buildStatus, formatUse, type Quota, type QuotaLimit, type Quotas } from './quotas.ts';
 import { imagePrefix, quotaPrefix, restrictionPrefix, snapshotPrefix } from './prefixes.ts';
-import { findOriginSize } from './origin-size.ts';
+import { findSourceDiskSize } from './origin-size.ts';
 import { describeContact } from './describe-contact.ts';
 import { abandonsRename, beginsRename } from './rename-allowance.ts';
 
@@ -25,7 +25,7 @@ interface QuotaDeps {
 interface ChargedWrite {
   readonly write: Write;
   readonly kind: ResourceKind;
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly user: User;
   readonly object: JsonObject;
   readonly stored?: CountedWrite['stored'];
@@ -111,7 +111,7 @@ interface Judgement {
   readonly conditions: Write['conditions'][number][];
 }
 
-interface Finding extends Difference {
+interface Finding extends UsageChange {
   readonly limit: QuotaLimit;
 }
 
@@ -119,9 +119,9 @@ function evaluate({ quotas, store }: QuotaDeps, write: CountedWrite): Judgement 
   const judgement: Judgement = { companions: [], conditions: [] };
   for (const quota of quotas.of(write.place.namespace)) {
     const findings = quota.limits.map((limit): Finding => {
-      const found = { limit, ...compareUse(limit.measure, write, quotas.usage) };
+      const found = { limit, ...computeUsageChange(limit.measure, write, quotas.usage) };
       const size = limit.measure.kind === 'storage' ? found.after - found.before : 0;
-      return size > 0 && size < findOriginSize(write, store, quotas.usage)
+      return size > 0 && size < findSourceDiskSize(write, store, quotas.usage)
         ? { ...found, isShrunk: true }
         : found;
     });

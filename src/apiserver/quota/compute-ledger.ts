@@ -1,6 +1,6 @@
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 
 const instanceResources = [
@@ -131,7 +131,7 @@ function expandClaim(
   spec: InstanceClaim,
   getProfile: (name: string) => ProfileClaim | undefined,
 ): ExpandedInstance {
-  return expandPresent({ spec }, (name) => ({ spec: getProfile(name) ?? {} }) as Profile); // only the spec is read
+  return expandWithExistingProfiles({ spec }, (name) => ({ spec: getProfile(name) ?? {} }) as Profile); // only the spec is read
 }
 
 function add(total: ComputeUse, more: ComputeUse, less: ComputeUse): ComputeUse {

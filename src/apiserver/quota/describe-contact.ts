@@ -1,7 +1,7 @@
 import { clusters } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { clusterName, contactAnnotation } from '../../api/names.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { namespacePrefix, storagePrefix } from '../registry/storage-key.ts';
@@ -21,7 +21,7 @@ export function describeContact(store: StoreReader, limitKey: string, namespace:
     if (entry === undefined) continue;
     const { annotations = {} } = metadataOf(decodeStoredJson(entry.value) as JsonObject); // a validated, stored object
     const contact = annotations[contactAnnotation]?.trim() ?? '';
-    if (contact !== '') return `ask ${plainLine(contact.slice(0, longestContact))}`;
+    if (contact !== '') return `ask ${sanitizeLine(contact.slice(0, longestContact))}`;
   }
   return 'ask a cluster administrator';
 }

@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { WriteOperation, StoredEntry } from '../../consensus/store/store.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import type { ObjectPlace } from '../registry/storage-key.ts';
+import type { NamespacedName } from '../registry/storage-key.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { InstanceResource } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
 import { imagePrefix, instancePrefix, profilePrefix, volumePrefix } from './prefixes.ts';
 import { readUse } from './quotas.ts';
-import { claimOf, mayHoldData, sizeOf, type UsageIndex } from './usage-index.ts';
+import { quotaClaimOf, mayHoldData, sizeOf, type UsageIndex } from './usage-index.ts';
 
 export interface CountedWrite {
   readonly kind: ResourceKind;
-  readonly place: ObjectPlace & { readonly namespace: string };
+  readonly place: NamespacedName & { readonly namespace: string };
   readonly operation: WriteOperation & { readonly kind: 'put' };
   readonly object: JsonObject;
   /** The stored object. Absent on create. */
@@ -21,7 +21,7 @@ export interface CountedWrite {
 }
 
 /** One measure before and after a write. */
-export interface Difference {
+export interface UsageChange {
   readonly before: number;
   readonly after: number;
   /** The write creates something without a limit, so the sum is undefined. */
@@ -36,7 +36,7 @@ export interface Difference {
 }
 
 /** Computes a write's effect on one measure. Pure, except that it reads the index, at a single revision. */
-export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: UsageIndex): Difference {
+export function computeUsageChange(measure: QuotaMeasure, write: CountedWrite, usage: UsageIndex): UsageChange {
   const { kind, place, operation, stored } = write;
   const { namespace } = place;
   if (write.isImageReport === true && measure.kind !== 'images')
@@ -63,7 +63,7 @@ export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: Us
   }
 }
 
-function describe(before: number, more: number): Difference {
+function describe(before: number, more: number): UsageChange {
   return { before, after: before + more, isUnlimited: false, isCounted: more > 0 };
 }
 
@@ -71,7 +71,7 @@ function growthOf({ object, stored }: CountedWrite): number {
   return sizeOf(object) - (stored === undefined ? 0 : sizeOf(stored.object));
 }
 
-function compareVolume(before: number, write: CountedWrite): Difference {
+function compareVolume(before: number, write: CountedWrite): UsageChange {
   const { object, stored } = write;
   const growth = growthOf(write);
   // An ISO volume cannot have a size.
@@ -85,11 +85,11 @@ function compareCompute(
   measure: QuotaMeasure & { readonly kind: InstanceResource },
   { kind, place: { name, namespace }, object, stored }: CountedWrite,
   usage: UsageIndex,
-): Difference {
+): UsageChange {
   const resource = measure.kind;
   const before = readUse(measure, namespace, usage);
-  const claim = claimOf(object);
-  const isUnchanged = stored !== undefined && isDeepStrictEqual(claimOf(stored.object), claim);
+  const claim = quotaClaimOf(object);
+  const isUnchanged = stored !== undefined && isDeepStrictEqual(quotaClaimOf(stored.object), claim);
   const claims = claimants.get(kind.prefix);
   if (claims === undefined || isUnchanged) return describe(before, 0);
   const ledger = usage.computeOf(namespace);

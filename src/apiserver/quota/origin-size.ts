@@ -7,7 +7,7 @@ import { instancePrefix, volumePrefix } from './prefixes.ts';
 import { sizeOf, type UsageIndex } from './usage-index.ts';
 
 /** Returns the size of the disk whose data a new instance or volume gets by a rename or from a snapshot; otherwise 0. */
-export function findOriginSize(
+export function findSourceDiskSize(
   { kind, object, place: { namespace }, stored }: CountedWrite,
   store: StoreReader,
   usage: UsageIndex,

@@ -86,13 +86,13 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
     ledger.note({
       kind,
       name,
-      claim: entry === undefined ? undefined : claimOf(decodeStoredJson(entry.value)),
+      claim: entry === undefined ? undefined : quotaClaimOf(decodeStoredJson(entry.value)),
     });
   }
 }
 
 /** Extracts the quota-relevant fields of an instance or profile, so that the rest is not kept in memory. */
-export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
+export function quotaClaimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // validated against its schema
   const { devices, profiles, resources, type } = spec ?? {};
   return { devices, profiles, resources, type, runsWith: status?.runsWith, mayHoldData: mayHoldData(object) };

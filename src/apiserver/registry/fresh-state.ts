@@ -2,7 +2,7 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 
 /** The write conflicted with a concurrent one, and should be retried with fresh state. */
-export class LostRace extends Error {
+export class WriteConflict extends Error {
   override readonly name = 'LostRace';
   /** The error that the client gets if the retries run out, or if the write must not be retried. */
   readonly refusal: Error;
@@ -30,9 +30,9 @@ export async function withFreshState<T>(
     try {
       return await attempt();
     } catch (error) {
-      if (error instanceof LostRace && number >= error.maxAttempts) throw error.refusal;
+      if (error instanceof WriteConflict && number >= error.maxAttempts) throw error.refusal;
       const mayBeStale = number === 1 && isApiError(error, 'NotFound', 'Conflict', 'AlreadyExists');
-      if (!(error instanceof LostRace) && !mayBeStale) throw error;
+      if (!(error instanceof WriteConflict) && !mayBeStale) throw error;
     }
   }
 }
@@ -41,14 +41,14 @@ export async function withFreshState<T>(
  * Confirms that `entry` is current, for a write that changes nothing. No commit would check that, so a lagging or
  * partitioned member could otherwise report success based on its stale cache.
  */
-export async function requireNewest(
+export async function requireCurrentRevision(
   store: Store,
   { key, revision }: StoredEntry,
   refuse: () => Error,
   signal: AbortSignal,
 ): Promise<void> {
   await store.readBarrier(signal);
-  if (store.get(key)?.revision !== revision) throw new LostRace(refuse());
+  if (store.get(key)?.revision !== revision) throw new WriteConflict(refuse());
 }
 
 /** Resolves once this member has loaded the cluster's state since it started. Rejects if that takes too long. */

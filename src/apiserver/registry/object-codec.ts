@@ -1,11 +1,11 @@
 import type { StoredEntry } from '../../consensus/store/store.ts';
-import { shareFields } from '../managed-fields/share-fields.ts';
+import { internManagedFields } from '../managed-fields/intern-managed-fields.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { KindSchema } from '../schema/kind-schema.ts';
 import type { StoredForm } from '../schema/served-kind.ts';
-import { findEndOfObject, findOwners } from './find-owners.ts';
+import { findEndOfObject, findManagedFieldsRange } from './find-managed-fields-range.ts';
 
 /** Converts between stored bytes and objects of one version. Decoded objects are shared and must not be modified. */
 export interface ObjectCodec {
@@ -31,7 +31,7 @@ export interface CodecVersions {
 }
 
 /** The number of decoded objects that are kept per kind. */
-export const keptDecoded = 1_024;
+export const decodeCacheSize = 1_024;
 const quote = 0x22; // a comma is inserted before the first key of `metadata`, so that must start with a quote
 
 export function createObjectCodec(schema: KindSchema, versions: CodecVersions): ObjectCodec {
@@ -43,7 +43,7 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
     // The schema may have changed since the object was written.
     const bare = decodeStoredJson(entry.value) as JsonObject;
     const stored = versions.form?.fromStored(bare) ?? bare;
-    if (isKept) shareFields(stored);
+    if (isKept) internManagedFields(stored);
     const object = schema.applyDefaults(schema.prune(stored).object);
     const isAsStored = object === bare && object['apiVersion'] === versions.apiVersion;
     const decoded = withRevision({ ...object, apiVersion: versions.apiVersion }, entry.revision);
@@ -69,9 +69,9 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
     },
     barePieces(entry) {
       const places = placesIn(entry);
-      if (places?.metadataAt === undefined) return [Buffer.from(encodeJson(dropOwners(open(entry))))];
+      if (places?.metadataAt === undefined) return [Buffer.from(encodeJson(dropManagedFields(open(entry))))];
       const { value, revision } = entry;
-      const [from, to] = (places.owners ??= findOwners(value, places.metadataAt));
+      const [from, to] = (places.owners ??= findManagedFieldsRange(value, places.metadataAt));
       const head = value.subarray(0, places.metadataAt);
       const before = value.subarray(places.metadataAt, from);
       return [head, versionMember(revision), before, value.subarray(to)];
@@ -109,7 +109,7 @@ function createRecent(): { keep(object: JsonObject): JsonObject } {
   return {
     keep(object) {
       objects[next] = object;
-      next = (next + 1) % keptDecoded;
+      next = (next + 1) % decodeCacheSize;
       return object;
     },
   };
@@ -141,7 +141,7 @@ export function withRevision(object: JsonObject, revision: number): JsonObject {
   return { ...object, metadata };
 }
 
-export function dropOwners(object: JsonObject): JsonObject {
+export function dropManagedFields(object: JsonObject): JsonObject {
   const { managedFields: _owners, ...metadata } = object['metadata'] as JsonObject;
   return { ...object, metadata };
 }

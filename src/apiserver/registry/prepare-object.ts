@@ -4,15 +4,15 @@ import { apiError, type StatusCause } from '../../api/api-error.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
-import { isJsonObject, knownOf, type JsonObject } from '../../base/json-object.ts';
-import type { Pruned } from '../schema/kind-schema.ts';
+import { isJsonObject, omitUndefined, type JsonObject } from '../../base/json-object.ts';
+import type { PruneResult } from '../schema/kind-schema.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { limitFields } from './limit-fields.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from './metadata-of.ts';
 import type { ResourceKind } from './resource-kind.ts';
-import type { ObjectPlace } from './storage-key.ts';
+import type { NamespacedName } from './storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
 /** Metadata that only the server writes; what a client sends for it is dropped. */
@@ -30,9 +30,9 @@ const droppedFields = new Set([...serverFields, 'resourceVersion', 'selfLink']);
 export function prepareCreate(
   kind: ResourceKind,
   input: JsonObject,
-  place: ObjectPlace,
+  place: NamespacedName,
   nowMs: number,
-): Pruned {
+): PruneResult {
   const { served, schema } = kind;
   const { object: pruned, unknownFields } = schema.prune(input);
   const defaulted = schema.applyDefaults(pruned);
@@ -59,7 +59,7 @@ export function prepareUpdate(
   input: JsonObject,
   stored: JsonObject,
   subresource: string | undefined,
-): Pruned {
+): PruneResult {
   const { served, schema } = kind;
   const { object: pruned, unknownFields } = schema.prune(input);
   const defaulted = schema.applyDefaults(pruned);
@@ -119,7 +119,7 @@ function clientMeta(metadata: ObjectMeta): ObjectMeta {
 }
 
 function serverMeta(metadata: ObjectMeta): Partial<ObjectMeta> {
-  return knownOf(Object.fromEntries(serverFields.map((field) => [field, metadata[field]])));
+  return omitUndefined(Object.fromEntries(serverFields.map((field) => [field, metadata[field]])));
 }
 
 function orderKeys({ apiVersion, served }: ResourceKind, object: JsonObject): JsonObject {

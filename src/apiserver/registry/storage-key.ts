@@ -14,11 +14,11 @@ export const namespacePrefix = storagePrefix('', 'namespaces');
 export const eventPrefix = storagePrefix('', 'events');
 export const definitionPrefix = storagePrefix('apiextensions.k8s.io', 'customresourcedefinitions');
 
-export interface ObjectPlace {
+export interface NamespacedName {
   readonly namespace?: string | undefined;
   readonly name: string;
 }
 
-export function storageKey(prefix: string, { namespace, name }: ObjectPlace): string {
+export function storageKey(prefix: string, { namespace, name }: NamespacedName): string {
   return namespace === undefined ? prefix + name : `${prefix}${namespace}/${name}`;
 }

@@ -10,7 +10,7 @@ import { checkEnvelope } from '../registry/prepare-object.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
-import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import type { PlainJsonResult, ResourceContext } from '../verbs/resource-context.ts';
 
 export interface ReviewDeps {
   readonly authorizer: Authorizer;
@@ -25,7 +25,7 @@ export function isReview({ served }: ResourceKind): boolean {
   return served.builtIn && reviewGroups.includes(served.group);
 }
 
-export async function answerReview(deps: ReviewDeps, context: ResourceContext): Promise<PlainAnswer> {
+export async function answerReview(deps: ReviewDeps, context: ResourceContext): Promise<PlainJsonResult> {
   const { exchange, kind } = context;
   // Reviews need no permission, so their bodies count against the small memory budget of unauthenticated clients.
   exchange.body.countAs('strangers');

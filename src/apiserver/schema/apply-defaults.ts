@@ -3,7 +3,7 @@ import { memoize } from '../../base/memoize.ts';
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
 import { childSchema } from './child-schema.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
-import { mapItems, mapValues, removed } from './map-changed.ts';
+import { mapItems, mapValues, removeKeyMarker } from './map-changed.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
@@ -28,7 +28,7 @@ function defaultKeys(object: JsonObject, schema: OpenApiSchema, isResource: bool
   return mapValues(filled, (value, key) => {
     const child = isResource && key === 'metadata' ? objectMetaSchema : childSchema(schema, key);
     if (child === undefined) return value;
-    if (value === null && child.nullable !== true) return removed;
+    if (value === null && child.nullable !== true) return removeKeyMarker;
     return defaultValue(value, child);
   });
 }

@@ -8,11 +8,11 @@ export function childSchema(schema: OpenApiSchema, key: string): OpenApiSchema |
 }
 
 /** Whether keys without a schema are kept. */
-export function keepsUnknown(schema: OpenApiSchema): boolean {
+export function preservesUnknownFields(schema: OpenApiSchema): boolean {
   return schema['x-kubernetes-preserve-unknown-fields'] === true || schema.additionalProperties === true;
 }
 
-export interface PlacedSchema {
+export interface SchemaWithPath {
   readonly schema: OpenApiSchema;
   /** The schema's path in its CRD. */
   readonly path: string;
@@ -22,7 +22,7 @@ export interface PlacedSchema {
 export function* childrenOf(
   { properties = {}, additionalProperties, items }: OpenApiSchema,
   path: string,
-): Generator<PlacedSchema & { readonly role: 'field' | 'item' | 'value' }> {
+): Generator<SchemaWithPath & { readonly role: 'field' | 'item' | 'value' }> {
   for (const [key, schema] of Object.entries(properties)) {
     yield { schema, path: `${path}.properties[${key}]`, role: 'field' };
   }
@@ -33,7 +33,7 @@ export function* childrenOf(
 }
 
 /** Yields the schemas of `allOf`, `anyOf`, `oneOf` and `not`, which further restrict the same value. */
-export function* branchesOf(schema: OpenApiSchema, path: string): Generator<PlacedSchema> {
+export function* branchesOf(schema: OpenApiSchema, path: string): Generator<SchemaWithPath> {
   for (const keyword of ['allOf', 'anyOf', 'oneOf'] as const) {
     for (const [index, branch] of (schema[keyword] ?? []).entries()) {
       yield { schema: branch, path: `${path}.${keyword}[${index}]` };

@@ -1,5 +1,5 @@
 import { DecodeError, maxDepth, ValueCount } from './decode-error.ts';
-import { childPath, indexPath, notePath, shortenPath } from './field-path.ts';
+import { childPath, indexPath, recordFieldPath, shortenPath } from './field-path.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
 export interface Decoded {
@@ -107,7 +107,7 @@ class JsonReader {
       this.#path.push(key);
       if (key === '__proto__')
         throw new DecodeError(`json parse error: the key ${shortenPath(this.#formatPath())} is not allowed`);
-      if (Object.hasOwn(object, key)) notePath(this.duplicateFields, () => this.#formatPath());
+      if (Object.hasOwn(object, key)) recordFieldPath(this.duplicateFields, () => this.#formatPath());
       this.#skipBlanks();
       if (!this.#take(':')) throw this.#unexpected('after object key');
       this.#skipBlanks();

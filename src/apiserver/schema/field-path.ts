@@ -20,6 +20,6 @@ const maxNoted = 100; // Kubernetes reports at most 100 such fields too
  * Records the path of an unknown or duplicate field, up to a limit. A body can have a million of them below one huge key,
  * and their full paths would exhaust memory.
  */
-export function notePath(noted: string[], build: () => string): void {
+export function recordFieldPath(noted: string[], build: () => string): void {
   if (noted.length < maxNoted) noted.push(shortenPath(build()));
 }

@@ -12,7 +12,7 @@ import { checkValueRules } from './value-rules.ts';
 import { createValueValidator, type ValueValidator } from './value-validator.ts';
 import { withResourceFields } from './whole-schema.ts';
 
-export interface Pruned {
+export interface PruneResult {
   readonly object: JsonObject;
   /** Kubernetes field paths of what was removed: `spec.ports[0].zz`. */
   readonly unknownFields: readonly string[];
@@ -24,7 +24,7 @@ export interface Pruned {
  * changes.
  */
 export interface KindSchema {
-  prune(object: JsonObject): Pruned;
+  prune(object: JsonObject): PruneResult;
   /** Drops nulls that the schema does not allow, then fills in defaults. */
   applyDefaults(object: JsonObject): JsonObject;
   /**

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../base/json-object.ts';
 
 /** Marks a key to omit from the copy. */
-export const removed = Symbol('removed');
+export const removeKeyMarker = Symbol('removed');
 
 /** Copies the list only if `change` returns a different value for some item, so that unchanged trees are shared. */
 export function mapItems(
@@ -27,7 +27,7 @@ export function mapValues(object: JsonObject, change: (value: unknown, key: stri
     const next = change(value, key);
     if (next === value) continue;
     copy ??= { ...object };
-    if (next === removed) Reflect.deleteProperty(copy, key);
+    if (next === removeKeyMarker) Reflect.deleteProperty(copy, key);
     else copy[key] = next;
   }
   return copy ?? object;

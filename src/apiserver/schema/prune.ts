@@ -1,8 +1,8 @@
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
-import { childSchema, keepsUnknown } from './child-schema.ts';
-import { childPath, indexPath, notePath } from './field-path.ts';
+import { childSchema, preservesUnknownFields } from './child-schema.ts';
+import { childPath, indexPath, recordFieldPath } from './field-path.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
-import { mapItems, mapValues, removed } from './map-changed.ts';
+import { mapItems, mapValues, removeKeyMarker } from './map-changed.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 const typeMeta = ['apiVersion', 'kind'];
@@ -37,8 +37,8 @@ function pruneKeys(object: JsonObject, place: Place, path: string, unknownFields
     if (isResource && key === 'metadata') return pruneValue(value, objectMetaSchema, keyPath, unknownFields);
     const child = childSchema(schema, key);
     if (child !== undefined) return pruneValue(value, child, keyPath, unknownFields);
-    if (keepsUnknown(schema)) return value;
-    notePath(unknownFields, () => keyPath);
-    return removed;
+    if (preservesUnknownFields(schema)) return value;
+    recordFieldPath(unknownFields, () => keyPath);
+    return removeKeyMarker;
   });
 }

@@ -1,4 +1,4 @@
-import { knownOf, type JsonObject } from '../../base/json-object.ts';
+import { omitUndefined, type JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 import { integerFormats, stringFormats } from './value-formats.ts';
 
@@ -24,7 +24,7 @@ const sameKeywords = [
  */
 export function toJsonSchema(schema: OpenApiSchema): JsonObject {
   return {
-    ...knownOf(Object.fromEntries(sameKeywords.map((keyword) => [keyword, schema[keyword]]))),
+    ...omitUndefined(Object.fromEntries(sameKeywords.map((keyword) => [keyword, schema[keyword]]))),
     ...typeOf(schema),
     ...limitsOf(schema),
     ...patternOf(schema),
@@ -57,7 +57,7 @@ function formatOf({ type, format }: OpenApiSchema): JsonObject {
 
 /** OpenAPI 3.0 marks a limit as exclusive with a boolean. JSON Schema uses a separate numeric keyword. */
 function limitsOf(schema: OpenApiSchema): JsonObject {
-  return knownOf({
+  return omitUndefined({
     exclusiveMinimum: schema.exclusiveMinimum === true ? schema.minimum : undefined,
     exclusiveMaximum: schema.exclusiveMaximum === true ? schema.maximum : undefined,
   });
@@ -67,7 +67,7 @@ const alwaysMatchedChars = 4_096;
 
 /** A string that is far too long is not matched against the pattern as well, because that would be slow. */
 function patternOf({ pattern, maxLength }: OpenApiSchema): JsonObject {
-  if (pattern === undefined || maxLength === undefined) return knownOf({ pattern });
+  if (pattern === undefined || maxLength === undefined) return omitUndefined({ pattern });
   return { if: { minLength: Math.max(maxLength, alwaysMatchedChars) + 1 }, else: { pattern } };
 }
 

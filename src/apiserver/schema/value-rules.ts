@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../api/api-error.ts';
-import { explainConfig } from '../../api/instance/config-keys.ts';
+import { findConfigEntryProblem } from '../../api/instance/config-keys.ts';
 import { memoize } from '../../base/memoize.ts';
 import { encodeSorted } from '../managed-fields/sets/encode-sorted.ts';
 import { childrenOf, childSchema } from './child-schema.ts';
@@ -56,7 +56,7 @@ function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): S
 /** Checks the keys of a map, which a structural schema cannot restrict. */
 function findUnservedKeys(map: JsonObject, prefixes: readonly string[], path: string): StatusCause[] {
   return listEntries(map).flatMap((entry) => {
-    const problem = explainConfig(entry, prefixes);
+    const problem = findConfigEntryProblem(entry, prefixes);
     return problem === undefined ? [] : [fieldCause.forbidden(childPath(path, entry[0]), problem)];
   });
 }

@@ -10,7 +10,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject } from '../../base/json-object.ts';
 import { getObject } from '../verbs/read/get-object.ts';
 import type { ReadDeps } from '../verbs/read/read-revision.ts';
-import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import type { PlainJsonResult, ResourceContext } from '../verbs/resource-context.ts';
 import { certificateDocument } from './stored-subresources.ts';
 
 /** Signs a key for an Identity, and puts the Identity's name and uid in the certificate. Returns PEM. */
@@ -34,7 +34,7 @@ const seconds = { byDefault: yearSeconds, min: 600, max: 10 * yearSeconds };
 export async function issueCertificate(
   deps: CertificateDeps,
   context: ResourceContext,
-): Promise<PlainAnswer> {
+): Promise<PlainJsonResult> {
   const { signCertificate, authorizer, clock } = deps;
   if (signCertificate === undefined)
     throw apiError('MethodNotAllowed', 'this server does not sign certificates');

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { findCost } from '../../api/placement/disruption.ts';
+import { findDisruptionCost } from '../../api/placement/disruption.ts';
 import { isCordoned } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { disruptionBudgets, members } from '../../api/generated/resources.ts';
@@ -7,16 +7,16 @@ import { musterGroup } from '../../api/meta.ts';
 import { controllerComponent, controllersGroup } from '../../api/names.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
 import { viewStore } from '../admission/store-view.ts';
-import { checkRight } from '../authz/authorizer.ts';
+import { requirePermission } from '../authz/authorizer.ts';
 import { readObject } from '../decode/decode-body.ts';
 import { withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { conflict } from '../registry/refusals.ts';
 import { asObject } from '../../base/json-object.ts';
 import { parseDeleteOptions } from '../verbs/write/delete-options.ts';
-import { findStored, placeOf } from '../verbs/object-place.ts';
+import { requireStoredObject, namespacedNameOf } from '../verbs/object-place.ts';
 import { replaceObject } from '../verbs/write/replace-object.ts';
-import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import type { PlainJsonResult, ResourceContext } from '../verbs/resource-context.ts';
 import { trackUpdate } from '../verbs/write/track-update.ts';
 import { evictionDocument } from './stored-subresources.ts';
 
@@ -28,16 +28,16 @@ export async function evictInstance(
   deps: WriteDeps,
   pods: ResourceContext,
   instances: ResourceContext,
-): Promise<PlainAnswer> {
+): Promise<PlainJsonResult> {
   const { exchange, info, user } = pods;
   const { value } = await readObject(exchange, evictionDocument.kind);
   const { isDryRun, ...preconditions } = parseDeleteOptions(
     asObject(value['deleteOptions']),
     exchange.url.searchParams,
   );
-  const place = placeOf(pods);
+  const place = namespacedNameOf(pods);
   await withFreshState(deps.store, exchange.signal, async () => {
-    const { entry, stored: pod } = findStored(deps, pods.kind, place);
+    const { entry, stored: pod } = requireStoredObject(deps, pods.kind, place);
     const differs = (field: 'resourceVersion' | 'uid'): boolean =>
       field in preconditions && preconditions[field] !== metadataOf(pod)[field];
     if (differs('uid') || differs('resourceVersion')) throw conflict(pods.kind, place.name);
@@ -45,7 +45,7 @@ export async function evictInstance(
     const { member, evacuation } = instance.status ?? {};
     if (member === undefined || evacuation?.evictedFrom?.includes(member) === true) return;
     // The status is written with the controllers' permissions, so require permission to evacuate the whole member.
-    checkRight(deps.authorizer, user, {
+    requirePermission(deps.authorizer, user, {
       verb: 'patch',
       group: musterGroup,
       resource: members.plural,
@@ -85,7 +85,7 @@ function requireCordon({ store }: WriteDeps, name: string): void {
 function requireBudget({ store }: WriteDeps, instance: Instance): void {
   const spent = viewStore(store)
     .list(disruptionBudgets, instance.metadata.namespace ?? '')
-    .find((budget) => budget.status?.disruptionsAllowed === 0 && findCost(budget, instance) === 1);
+    .find((budget) => budget.status?.disruptionsAllowed === 0 && findDisruptionCost(budget, instance) === 1);
   if (spent !== undefined)
     throw apiError(
       'TooManyRequests',

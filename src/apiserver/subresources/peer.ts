@@ -12,31 +12,31 @@ import { decodePatchBody } from '../decode/decode-body.ts';
 import { headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { type Write, commitWrite } from '../registry/commit-write.ts';
-import { LostRace, withFreshState } from '../registry/fresh-state.ts';
+import { WriteConflict, withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { withRevision } from '../registry/object-codec.ts';
 import { conflict, forbiddenWrite, notFound, resourceDetails } from '../registry/refusals.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { choosePatcher } from '../verbs/write/choose-patcher.ts';
-import { findStored, placeOf } from '../verbs/object-place.ts';
-import type { ObjectAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import { requireStoredObject, namespacedNameOf } from '../verbs/object-place.ts';
+import type { ObjectResult, ResourceContext } from '../verbs/resource-context.ts';
 import { parseWriteOptions } from '../verbs/write/write-options.ts';
 
 /**
  * Changes the name and address by which the other members know a member, as requested on its Member. A rename also replaces
  * the Member in the same write. Both names then stay reserved until a patch removes `formerName`.
  */
-export async function patchPeer(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+export async function patchPeer(deps: WriteDeps, context: ResourceContext): Promise<ObjectResult> {
   const { exchange, kind, term } = context;
   const { store, clock } = deps;
   const { isDryRun } = parseWriteOptions(exchange.url.searchParams, 'PatchOptions');
   const contentType = headerOf(exchange.request, 'content-type') ?? '';
   const patcher = choosePatcher(contentType, { isStrategic: false });
   const { value: patch } = decodePatchBody(await readBody(exchange));
-  const { name } = placeOf(context);
+  const { name } = namespacedNameOf(context);
   return withFreshState(store, exchange.signal, async () => {
-    const { entry, stored: member } = findStored(deps, kind, { name });
+    const { entry, stored: member } = requireStoredObject(deps, kind, { name });
     const record = store.range(peersPrefix).entries.find(({ value }) => decodePeer(value).name === name);
     if (record === undefined) throw notFound(kind, name);
     const peer = decodePeer(record.value);
@@ -62,7 +62,7 @@ export async function patchPeer(deps: WriteDeps, context: ResourceContext): Prom
       };
     }
     const result = await commitWrite(deps, write, exchange.signal);
-    if (result.kind === 'conflict') throw new LostRace(conflict(kind, name));
+    if (result.kind === 'conflict') throw new WriteConflict(conflict(kind, name));
     const isNew = result.kind === 'written' && object !== member;
     return { kind: 'object', code: 200, object: isNew ? withRevision(object, result.revision) : object };
   });

@@ -9,27 +9,27 @@ import { typeOfObject } from '../managed-fields/typed/field-type.ts';
 import { withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { conflict, notFound } from '../registry/refusals.ts';
-import type { ObjectPlace } from '../registry/storage-key.ts';
+import type { NamespacedName } from '../registry/storage-key.ts';
 import { type JsonObject, asObject, isJsonObject, ownProperty } from '../../base/json-object.ts';
 import { pruneObject } from '../schema/prune.ts';
 import type { ScaleSubresource } from '../schema/served-kind.ts';
 import { applyObject, isApply } from '../verbs/write/apply-object.ts';
 import { choosePatcher } from '../verbs/write/choose-patcher.ts';
 import { getObject } from '../verbs/read/get-object.ts';
-import { checkNameMatches, findStored, placeOf } from '../verbs/object-place.ts';
+import { checkNameMatches, requireStoredObject, namespacedNameOf } from '../verbs/object-place.ts';
 import { replaceObject } from '../verbs/write/replace-object.ts';
-import type { ObjectAnswer, PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import type { ObjectResult, PlainJsonResult, ResourceContext } from '../verbs/resource-context.ts';
 import { trackUpdate } from '../verbs/write/track-update.ts';
-import { parseWriteOptions, reportFindings } from '../verbs/write/write-options.ts';
+import { parseWriteOptions, reportFieldValidation } from '../verbs/write/write-options.ts';
 import { scaleSchema, toScale, withReplicas } from './scale-object.ts';
 import { scaleDocument } from './stored-subresources.ts';
 
 /** Reads and writes the number of replicas. A write is handled as a write to the object. */
-export async function serveScale(deps: WriteDeps, context: ResourceContext): Promise<PlainAnswer> {
+export async function serveScale(deps: WriteDeps, context: ResourceContext): Promise<PlainJsonResult> {
   const { exchange, info, kind } = context;
   const paths = kind.served.scaleSubresource;
   if (paths === undefined) throw notFound(kind, '');
-  const serve = (): Promise<ObjectAnswer> => {
+  const serve = (): Promise<ObjectResult> => {
     if (info.verb === 'get') return getObject(deps, context);
     if (info.verb === 'update' || !isApply(headerOf(exchange.request, 'content-type'))) {
       return writeScale(deps, context, paths);
@@ -50,14 +50,14 @@ async function writeScale(
   deps: WriteDeps,
   context: ResourceContext,
   paths: ScaleSubresource,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   const { exchange, kind, info } = context;
   const isPatch = info.verb === 'patch';
   const options = parseWriteOptions(exchange.url.searchParams, isPatch ? 'PatchOptions' : 'UpdateOptions');
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const { change, duplicateFields } = await (isPatch ? readPatch(context) : readScale(context));
   return withFreshState(deps.store, exchange.signal, () => {
-    const { entry, stored } = findStored(deps, kind, place);
+    const { entry, stored } = requireStoredObject(deps, kind, place);
     const unknownFields: string[] = [];
     const changed = change(toScale(stored, paths));
     checkType(changed);
@@ -66,7 +66,7 @@ async function writeScale(
     checkNameMatches(place, scale);
     checkPreconditions(context, scale, stored);
     const found = { unknownFields, duplicateFields };
-    reportFindings(found, options.fieldValidation, { ...scaleDocument, warnings: exchange.warnings });
+    reportFieldValidation(found, options.fieldValidation, { ...scaleDocument, warnings: exchange.warnings });
     const input = withReplicas(stored, paths, readReplicas(scale));
     const tracking = trackUpdate(context, { input, options, isPatch: true });
     return replaceObject(deps, context, { place, entry, input, duplicateFields: [], options, tracking });
@@ -110,7 +110,7 @@ function readReplicas(scale: JsonObject): number {
 /** Converts an applied Scale into a configuration for its object, so that the manager owns only the replicas field. */
 function readApplied(
   { kind }: ResourceContext,
-  place: ObjectPlace,
+  place: NamespacedName,
   value: JsonObject,
   paths: ScaleSubresource,
 ): JsonObject {

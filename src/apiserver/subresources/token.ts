@@ -8,7 +8,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject, isJsonObject } from '../../base/json-object.ts';
 import { getObject } from '../verbs/read/get-object.ts';
 import type { ReadDeps } from '../verbs/read/read-revision.ts';
-import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
+import type { PlainJsonResult, ResourceContext } from '../verbs/resource-context.ts';
 import { tokenDocument } from './stored-subresources.ts';
 
 export interface TokenDeps extends ReadDeps {
@@ -18,7 +18,7 @@ export interface TokenDeps extends ReadDeps {
 const seconds = { byDefault: 3_600, min: 600, max: 2 ** 32 };
 
 /** Issues a ServiceAccount token, for `kubectl create token`. The token is returned, and never stored. */
-export async function issueToken(deps: TokenDeps, context: ResourceContext): Promise<PlainAnswer> {
+export async function issueToken(deps: TokenDeps, context: ResourceContext): Promise<PlainJsonResult> {
   const { value } = await readObject(context.exchange, tokenDocument.kind);
   const spec = asObject(value['spec']);
   const { object } = await getObject(deps, context);

@@ -9,7 +9,7 @@ export function toPartialObjectMetadata(object: JsonObject, apiVersion = metaV1)
 }
 
 /** Like `toPartialObjectMetadata`, without `managedFields`, which are most of its size. */
-export function withoutOwners(object: JsonObject, apiVersion: string): JsonObject {
+export function toMetadataWithoutManagedFields(object: JsonObject, apiVersion: string): JsonObject {
   const { managedFields: _owners, ...metadata } = metadataOf(object);
   return { kind: 'PartialObjectMetadata', apiVersion, metadata };
 }

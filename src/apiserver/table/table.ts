@@ -3,7 +3,7 @@ import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import type { ColumnDefinition } from './column.ts';
 import { columnsOf } from './columns-of.ts';
-import { toPartialObjectMetadata, withoutOwners } from './partial-object-metadata.ts';
+import { toPartialObjectMetadata, toMetadataWithoutManagedFields } from './partial-object-metadata.ts';
 
 export type IncludeObject = 'Metadata' | 'None' | 'Object';
 
@@ -83,6 +83,6 @@ function includedObject(
     case 'Object':
       return object;
     case 'Metadata':
-      return hidesOwners ? withoutOwners(object, apiVersion) : toPartialObjectMetadata(object, apiVersion);
+      return hidesOwners ? toMetadataWithoutManagedFields(object, apiVersion) : toPartialObjectMetadata(object, apiVersion);
   }
 }

@@ -25,22 +25,22 @@ import { deleteCollection, deleteObject } from './write/delete-object.ts';
 import { endWhenForbidden } from './watch/end-when-forbidden.ts';
 import { getObject } from './read/get-object.ts';
 import { listObjects } from './read/list-objects.ts';
-import { type MeasureDeps, measureObjects } from './read/measure-objects.ts';
+import { type ResourceMetricsDeps, serveResourceMetrics } from './read/serve-resource-metrics.ts';
 import { patchObject } from './write/patch-object.ts';
-import type { ResourceContext, VerbAnswer } from './resource-context.ts';
+import type { ResourceContext, VerbResult } from './resource-context.ts';
 import { updateObject } from './write/update-object.ts';
 import { type WatchDeps, watchObjects } from './watch/watch-objects.ts';
 import { describeError } from '../../base/describe-error.ts';
 
 /** The combined dependencies of all verbs. */
 export interface DispatchDeps
-  extends CertificateDeps, MeasureDeps, ReviewDeps, TokenDeps, WatchDeps, WriteDeps {
+  extends CertificateDeps, ResourceMetricsDeps, ReviewDeps, TokenDeps, WatchDeps, WriteDeps {
   readonly store: WritableStore;
   readonly subresources: readonly StreamedSubresource[];
   readonly connectAs: (user: User) => Duplex;
 }
 
-type VerbHandler = (deps: DispatchDeps, context: ResourceContext) => Promise<VerbAnswer>;
+type VerbHandler = (deps: DispatchDeps, context: ResourceContext) => Promise<VerbResult>;
 
 const handlers: Readonly<Record<ResourceVerb, VerbHandler>> = {
   create: createObject,
@@ -73,7 +73,7 @@ const neverAPage = {
   'x-content-type-options': 'nosniff',
 };
 
-export async function dispatch(deps: DispatchDeps, context: ResourceContext): Promise<VerbAnswer> {
+export async function dispatch(deps: DispatchDeps, context: ResourceContext): Promise<VerbResult> {
   const { info, kind } = context;
   const { verb, name, subresource } = info;
   if (kind.served.isAbsent === true) return dispatchAbsent(deps, context);
@@ -99,7 +99,7 @@ async function dispatchView(
   deps: DispatchDeps,
   context: ResourceContext,
   { of, canPatch, isMeasured }: View,
-): Promise<VerbAnswer> {
+): Promise<VerbResult> {
   const { info, kind } = context;
   const source = deps.registry.find(of.group, of.version, of.plural);
   if (source === undefined) throw notFound(kind, info.name ?? '');
@@ -108,7 +108,7 @@ async function dispatchView(
   if (info.subresource !== undefined) return stream(deps, context, behind);
   if (isMeasured === true) {
     if (info.verb !== 'get' && info.verb !== 'list') throw notSupported(context);
-    return measureObjects(deps, context, behind);
+    return serveResourceMetrics(deps, context, behind);
   }
   if (readVerbs.has(info.verb)) return handlers[info.verb](deps, context);
   if (info.verb !== 'patch' || canPatch !== true) throw isView(context, source);
@@ -119,7 +119,7 @@ function isEviction({ info: { group, resource, subresource, verb } }: ResourceCo
   return group === '' && resource === 'pods' && subresource === 'eviction' && verb === 'create';
 }
 
-async function dispatchAbsent(deps: DispatchDeps, context: ResourceContext): Promise<VerbAnswer> {
+async function dispatchAbsent(deps: DispatchDeps, context: ResourceContext): Promise<VerbResult> {
   const { verb, name, subresource } = context.info;
   if (!readVerbs.has(verb)) throw isAbsent(context);
   if (subresource !== undefined) throw notFound(context.kind, name ?? '');
@@ -127,7 +127,7 @@ async function dispatchAbsent(deps: DispatchDeps, context: ResourceContext): Pro
 }
 
 /** If the request names a view, `behind` refers to the underlying object. */
-async function stream(deps: DispatchDeps, context: ResourceContext, behind = context): Promise<VerbAnswer> {
+async function stream(deps: DispatchDeps, context: ResourceContext, behind = context): Promise<VerbResult> {
   const { exchange, info, kind, user } = context;
   const { group, plural } = kind.served;
   const found = deps.subresources.find(

@@ -4,19 +4,19 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { generateName } from '../registry/prepare-object.ts';
 import { notFound } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { type ObjectPlace, storageKey } from '../registry/storage-key.ts';
+import { type NamespacedName, storageKey } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from './resource-context.ts';
 
 /** Returns the object's name and namespace from the URL. */
-export function placeOf({ info }: ResourceContext): ObjectPlace {
+export function namespacedNameOf({ info }: ResourceContext): NamespacedName {
   if (info.name === undefined) throw apiError('BadRequest', 'name must be provided');
   return { name: info.name, namespace: info.namespace };
 }
 
 /** Returns a new object's place, with its own name or one generated from `generateName`. */
-export function placeOfNew({ info }: ResourceContext, object: JsonObject): ObjectPlace {
+export function namespacedNameForCreate({ info }: ResourceContext, object: JsonObject): NamespacedName {
   const { name = '', generateName: prefix = '' } = metadataOf(object) as Partial<
     ReturnType<typeof metadataOf>
   >;
@@ -25,10 +25,10 @@ export function placeOfNew({ info }: ResourceContext, object: JsonObject): Objec
 }
 
 /** The stored object; throws the 404 when there is none. */
-export function findStored(
+export function requireStoredObject(
   { store }: { readonly store: Store },
   kind: ResourceKind,
-  place: ObjectPlace,
+  place: NamespacedName,
 ): { readonly entry: StoredEntry; readonly stored: JsonObject } {
   const entry = store.get(storageKey(kind.prefix, place));
   if (entry === undefined) throw notFound(kind, place.name);
@@ -44,7 +44,7 @@ export function checkNamespaceMatches({ info, kind }: ResourceContext, object: J
   throw apiError('BadRequest', message);
 }
 
-export function checkNameMatches(place: ObjectPlace, object: JsonObject): void {
+export function checkNameMatches(place: NamespacedName, object: JsonObject): void {
   const { name = '' } = metadataOf(object) as { name?: string };
   if (name === place.name) return;
   const message =

@@ -19,14 +19,14 @@ export interface ResourceContext {
   readonly isStillAllowed: () => Promise<boolean>;
 }
 
-export interface ObjectAnswer {
+export interface ObjectResult {
   readonly kind: 'object';
   readonly code: number;
   readonly object: JsonObject;
 }
 
 /** A page of objects at one revision. */
-export interface ListAnswer {
+export interface ListResult {
   readonly kind: 'list';
   readonly code: number;
   readonly entries: readonly StoredEntry[];
@@ -36,15 +36,15 @@ export interface ListAnswer {
 }
 
 /** A response that is not an object of the kind, such as a Status or a review. Never shown as a Table. */
-export interface PlainAnswer {
+export interface PlainJsonResult {
   readonly kind: 'plain';
   readonly code: number;
   readonly body: unknown;
 }
 
 /** The handler has written the response itself, as watches and streams do. */
-export interface WrittenAnswer {
+export interface AlreadySentResult {
   readonly kind: 'written';
 }
 
-export type VerbAnswer = ListAnswer | ObjectAnswer | PlainAnswer | WrittenAnswer;
+export type VerbResult = ListResult | ObjectResult | PlainJsonResult | AlreadySentResult;

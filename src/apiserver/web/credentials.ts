@@ -18,7 +18,7 @@ export type Credential =
   | { readonly by: 'SingleSignOn'; readonly claims: JWTPayload; readonly clientID: string }
   | { readonly by: 'Token'; readonly token: string };
 
-export interface Proof {
+export interface VerifiedCredential {
   readonly credential: Credential;
   readonly user: User;
   /** When the credential expires. */
@@ -51,16 +51,16 @@ export async function checkCredential(
 }
 
 /** The token must already have been verified. */
-export function proveByToken(token: string, user: User): Proof {
+export function credentialFromToken(token: string, user: User): VerifiedCredential {
   return { credential: { by: 'Token', token }, user, untilMs: (decodeJwt(token).exp ?? Infinity) * 1_000 };
 }
 
 /** Members and links cannot get a session: their keys are revoked by other means, which a session would outlive. */
-export function proveByCertificate(
+export function credentialFromCertificate(
   certificate: X509Certificate,
   user: User,
   { authorities }: Pick<CredentialDeps, 'authorities'>,
-): Proof {
+): VerifiedCredential {
   const authority = authorities()
     .map((pem) => new X509Certificate(pem))
     .find((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));

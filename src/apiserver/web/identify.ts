@@ -7,7 +7,7 @@ import { bearerTokenOf, type TokenAuthenticator } from '../authn/bearer-token.ts
 import type { Authenticator } from '../authn/client-certificate.ts';
 import { anonymousUser, unauthorized, type User } from '../authn/user.ts';
 import { connectionOf, type Exchange } from '../http/exchange.ts';
-import { findInnerUser } from '../http/internal-listener.ts';
+import { findInternalConnectionUser } from '../http/internal-listener.ts';
 import { sessionCookie } from './cookies.ts';
 import type { Sessions } from './sessions.ts';
 
@@ -20,7 +20,7 @@ export interface IdentifyDeps {
 }
 
 /** A user, with the credential that authenticated it, unless that is a certificate. */
-export interface Sender {
+export interface AuthenticatedSender {
   readonly user: User;
   readonly token?: string;
   readonly session?: Session;
@@ -29,7 +29,7 @@ export interface Sender {
 const barrierMs = 1_000;
 
 /** Tries the certificate, then the token, then the cookie. The first one that identifies a user wins. */
-export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<Sender> {
+export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<AuthenticatedSender> {
   const sender = await identifyWithoutCookie(exchange, deps);
   if (sender.user !== anonymousUser) return sender;
   const secret = readCookie(exchange.request.headers, sessionCookie.name);
@@ -40,18 +40,18 @@ export async function identifyWithoutCookie(
   { request }: Exchange,
   deps: IdentifyDeps,
   connection = connectionOf(request),
-): Promise<Sender> {
-  const certified = findInnerUser(connection) ?? deps.authenticate(connection);
+): Promise<AuthenticatedSender> {
+  const certified = findInternalConnectionUser(connection) ?? deps.authenticate(connection);
   if (certified !== anonymousUser) return { user: certified };
   const token = bearerTokenOf(request);
   return token === undefined ? { user: anonymousUser } : { user: await deps.authenticateToken(token), token };
 }
 
-async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<Sender> {
+async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<AuthenticatedSender> {
   const { sessions } = deps;
   let found = await sessions.find('cookie', secret);
   // The session may have just been created through another member.
-  if (found === undefined && (await catchUp(deps, exchange.signal)))
+  if (found === undefined && (await waitForCacheSync(deps, exchange.signal)))
     found = await sessions.find('cookie', secret);
   // Do not clear the cookie: a delayed 401 could clear that of a newer session, and without a cookie the page would get a
   // permission error instead of a request to sign in.
@@ -61,7 +61,7 @@ async function identifyByCookie(exchange: Exchange, secret: string, deps: Identi
 }
 
 /** Returns true once this member's cache has all earlier writes. Returns false quickly if there is no quorum. */
-export async function catchUp(
+export async function waitForCacheSync(
   { store, clock }: Pick<IdentifyDeps, 'clock' | 'store'>,
   signal: AbortSignal,
 ): Promise<boolean> {

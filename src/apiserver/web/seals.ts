@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { TokenKeys } from '../authn/service-account-tokens.ts';
 
 /** Encrypts strings so that only members can read or create them. Each has one `purpose` and an expiry time. */
-export interface Seals {
+export interface StringCipher {
   close(purpose: string, content: object, untilMs: number): Promise<string>;
   /** Returns undefined if the seal is invalid, expired or for another purpose. */
   open(
@@ -13,7 +13,7 @@ export interface Seals {
   ): Promise<{ readonly content: unknown; readonly untilMs: number } | undefined>;
 }
 
-export function createSeals(keys: TokenKeys, clock: Clock): Seals {
+export function createStringCipher(keys: TokenKeys, clock: Clock): StringCipher {
   const derive = (key: Uint8Array) => new Uint8Array(hkdfSync('sha256', key, '', 'muster web seals', 32));
   return {
     close: (purpose, content, untilMs) =>

@@ -4,7 +4,7 @@ import { extname, join } from 'node:path';
 import { webPaths } from '../../api/access/web-session.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import { parseAccept } from '../http/accept.ts';
-import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
+import { type HttpResponse, textResponse, unknownPathResponse } from '../http/answer.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 
 const assetsPath = '/ui/assets/';
@@ -28,14 +28,14 @@ const packings = [
 ];
 
 /** Reads the files on every request. Browsers cache the assets, and a new build then needs no restart. */
-export async function servePage(exchange: Exchange, directory: string | undefined): Promise<Answer> {
+export async function servePage(exchange: Exchange, directory: string | undefined): Promise<HttpResponse> {
   const { pathname, search } = exchange.url;
   if (!pathname.startsWith(webPaths.page)) return redirectTo(webPaths.page + search);
   if (pathname.startsWith(assetsPath))
     return serveAsset(exchange, directory, pathname.slice(assetsPath.length));
   const html = await readIfThere(directory, 'index.html');
   if (html === undefined)
-    return textAnswer(404, 'This release was built without the web page: build/web/index.html is missing.\n');
+    return textResponse(404, 'This release was built without the web page: build/web/index.html is missing.\n');
   const nonce = randomBytes(18).toString('base64');
   return {
     code: 200,
@@ -45,17 +45,17 @@ export async function servePage(exchange: Exchange, directory: string | undefine
   };
 }
 
-export function redirectTo(location: string): Answer {
+export function redirectTo(location: string): HttpResponse {
   const headers = { location, 'cache-control': 'no-store', 'referrer-policy': 'no-referrer' };
-  return { ...textAnswer(302, ''), headers };
+  return { ...textResponse(302, ''), headers };
 }
 
 async function serveAsset(
   { request }: Exchange,
   directory: string | undefined,
   name: string,
-): Promise<Answer> {
-  if (!assetName.test(name)) return unknownPath;
+): Promise<HttpResponse> {
+  if (!assetName.test(name)) return unknownPathResponse;
   const accepted = parseAccept(headerOf(request, 'accept-encoding'))
     .filter(({ parameters }) => Number(parameters.get('q') ?? 1) > 0)
     .map(({ type }) => type);
@@ -72,7 +72,7 @@ async function serveAsset(
     const contentType = contentTypes.get(extname(name)) ?? 'application/octet-stream';
     return { code: 200, contentType, body, headers, isFinal: true };
   }
-  return unknownPath;
+  return unknownPathResponse;
 }
 
 function describeSafety(styles: string): Record<string, string> {

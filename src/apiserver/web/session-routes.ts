@@ -11,10 +11,10 @@ import { parseMediaType } from '../http/accept.ts';
 import { connectionOf, type Exchange, headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { sessionCookie, setCookie } from './cookies.ts';
-import { type CredentialDeps, type Proof, proveByCertificate, proveByToken } from './credentials.ts';
-import { catchUp, identify, type IdentifyDeps, type Sender } from './identify.ts';
+import { type CredentialDeps, type VerifiedCredential, credentialFromCertificate, credentialFromToken } from './credentials.ts';
+import { waitForCacheSync, identify, type IdentifyDeps, type AuthenticatedSender } from './identify.ts';
 import { deleteSession, findSession, listSessions } from './session-store.ts';
-import { nameOf } from './sessions.ts';
+import { sessionNameOfSecret } from './sessions.ts';
 
 export interface SessionRouteDeps extends CredentialDeps, IdentifyDeps {
   readonly store: WritableStore;
@@ -27,7 +27,7 @@ const maxSecretLength = 16_384;
 export async function showSession(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
   const [sender, hasQuorum] = await Promise.all([
     identify(exchange, deps).catch(ignoreReasons('Unauthorized')),
-    catchUp(deps, exchange.signal),
+    waitForCacheSync(deps, exchange.signal),
   ]);
   return describe(sender, hasQuorum, deps);
 }
@@ -42,7 +42,7 @@ export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promis
 }
 
 /** Prevents login CSRF: an attacker's sign-in link would end the victim's session, and have them work as the attacker. */
-async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: SessionRouteDeps): Promise<void> {
+async function refuseTakeover(exchange: Exchange, { user }: VerifiedCredential, deps: SessionRouteDeps): Promise<void> {
   const { user: present = anonymousUser } =
     (await identify(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
   if (present === anonymousUser || present.name === user.name) return;
@@ -55,9 +55,9 @@ async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: Session
 /** Starts a session and sets its cookie. Ends the browser's previous session. */
 export async function beginSession(
   exchange: Exchange,
-  proof: Proof | undefined,
+  proof: VerifiedCredential | undefined,
   deps: SessionRouteDeps,
-): Promise<Sender> {
+): Promise<AuthenticatedSender> {
   const begun = proof && (await deps.sessions.begin(exchange, 'cookie', proof));
   if (proof === undefined || begun === undefined)
     throw apiError(
@@ -75,21 +75,21 @@ export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promi
   const sender = await identify(exchange, deps).catch(ignoreReasons('Unauthorized'));
   if (sender !== undefined) note(exchange, sender);
   setCookie(exchange, sessionCookie, '');
-  const hasQuorum = await catchUp(deps, exchange.signal);
+  const hasQuorum = await waitForCacheSync(deps, exchange.signal);
   if (hasQuorum) await endOwn(exchange, deps);
   return describe(sender?.session === undefined ? sender : undefined, hasQuorum, deps);
 }
 
 /** Issues a sign-in code. Refused with a cookie or `--as`: the code would outlive the session or the impersonation. */
-export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Promise<SignInCode> {
+export async function issueSignInCode(exchange: Exchange, deps: SessionRouteDeps): Promise<SignInCode> {
   await requireQuorum(exchange, deps);
   const { user, token, session } = await requireSender(exchange, deps);
   const { request } = exchange;
   const connection = connectionOf(request);
   const certificate = connection === undefined ? undefined : readPeerCertificate(connection);
-  const byToken = token === undefined ? undefined : proveByToken(token, user);
+  const byToken = token === undefined ? undefined : credentialFromToken(token, user);
   const isOwn = session === undefined && headerOf(request, 'impersonate-user') === undefined;
-  const proof = byToken ?? (certificate && proveByCertificate(certificate, user, deps));
+  const proof = byToken ?? (certificate && credentialFromCertificate(certificate, user, deps));
   const begun = isOwn && proof !== undefined ? await deps.sessions.begin(exchange, 'code', proof) : undefined;
   if (begun === undefined)
     throw apiError(
@@ -99,13 +99,13 @@ export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Pro
   return { code: begun.secret, expiresAt: begun.session.spec.expiresAt };
 }
 
-export async function listOwn(exchange: Exchange, deps: SessionRouteDeps): Promise<object> {
+export async function listOwnSessions(exchange: Exchange, deps: SessionRouteDeps): Promise<object> {
   const { user } = await requireSender(exchange, deps);
   const own = listSessions(deps.store).filter(({ session }) => session.spec.user === user.name);
   return { apiVersion: resource.apiVersion, kind: 'SessionList', items: own.map(({ session }) => session) };
 }
 
-export async function deleteOwn(exchange: Exchange, deps: SessionRouteDeps, name: string): Promise<object> {
+export async function deleteOwnSession(exchange: Exchange, deps: SessionRouteDeps, name: string): Promise<object> {
   const { user } = await requireSender(exchange, deps);
   await requireQuorum(exchange, deps);
   if (findSession(deps.store, name)?.session.spec.user !== user.name)
@@ -124,20 +124,20 @@ export async function requireQuorum({ signal }: Exchange, { store }: SessionRout
 }
 
 async function endOwn({ request, signal }: Exchange, { store }: SessionRouteDeps): Promise<void> {
-  const name = nameOf('cookie', readCookie(request.headers, sessionCookie.name) ?? '');
+  const name = sessionNameOfSecret('cookie', readCookie(request.headers, sessionCookie.name) ?? '');
   if (findSession(store, name) !== undefined) await deleteSession(store, name, signal);
 }
 
-async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promise<Sender> {
+async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promise<AuthenticatedSender> {
   const sender = await identify(exchange, deps);
   if (sender.user === anonymousUser) throw unauthorized();
   note(exchange, sender);
   return sender;
 }
 
-async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<Proof> {
+async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<VerifiedCredential> {
   const user = await authenticateToken(token).catch(ignoreReasons('Unauthorized'));
-  if (user !== undefined) return proveByToken(token, user);
+  if (user !== undefined) return credentialFromToken(token, user);
   const advice = 'create one with "kubectl create token ACCOUNT"';
   throw apiError('Unauthorized', `the token is expired or not valid for this cluster: ${advice}`);
 }
@@ -155,12 +155,12 @@ async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string
 }
 
 /** Records the request's user for the audit log. */
-function note({ log }: Exchange, { user }: Pick<Sender, 'user'>): void {
+function note({ log }: Exchange, { user }: Pick<AuthenticatedSender, 'user'>): void {
   log.sender = user;
   log.user = user.name;
 }
 
-function describe(sender: Sender | undefined, hasQuorum: boolean, deps: SessionRouteDeps): SessionState {
+function describe(sender: AuthenticatedSender | undefined, hasQuorum: boolean, deps: SessionRouteDeps): SessionState {
   const { user = anonymousUser, session } = sender ?? {};
   return {
     member: deps.memberName,

@@ -8,21 +8,21 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { sessionCookie } from './cookies.ts';
-import { checkCredential, type Credential, type CredentialDeps, type Proof } from './credentials.ts';
-import type { Seals } from './seals.ts';
+import { checkCredential, type Credential, type CredentialDeps, type VerifiedCredential } from './credentials.ts';
+import type { StringCipher } from './seals.ts';
 import { findSession, putSession, type SessionStoreDeps, type StoredSession } from './session-store.ts';
 
 export interface SessionDeps extends CredentialDeps, SessionStoreDeps {
-  readonly seals: Seals;
+  readonly seals: StringCipher;
   readonly clock: Clock;
 }
 
 /** How a Session's secret is issued. A secret of one kind is never accepted as the other. */
-export type Use = 'code' | 'cookie';
+export type SessionSecretKind = 'code' | 'cookie';
 
-export interface GoodSession extends Proof, StoredSession {}
+export interface ValidSession extends VerifiedCredential, StoredSession {}
 
-const lifeMs: Readonly<Record<Use, number>> = { code: 300_000, cookie: 12 * 3_600_000 };
+const lifeMs: Readonly<Record<SessionSecretKind, number>> = { code: 300_000, cookie: 12 * 3_600_000 };
 const renewEveryMs = 3_600_000;
 const renewalMs = 10_000;
 
@@ -38,12 +38,12 @@ export class Sessions {
   /** Creates a session. Returns undefined if the code that it is created from was redeemed concurrently. */
   async begin(
     { request, log, signal }: Exchange,
-    use: Use,
-    { credential, user, untilMs, entry }: Proof & { readonly entry?: StoredEntry },
+    use: SessionSecretKind,
+    { credential, user, untilMs, entry }: VerifiedCredential & { readonly entry?: StoredEntry },
   ): Promise<{ readonly secret: string; readonly session: Session } | undefined> {
     const nowMs = this.#deps.clock.now();
     const secret = randomBytes(32).toString('base64url');
-    const name = nameOf(use, secret);
+    const name = sessionNameOfSecret(use, secret);
     const endMs = Math.min(untilMs, nowMs + sessionCookie.lifeMs);
     const since = formatTimestamp(nowMs);
     const ready = { type: 'Ready', status: 'True', reason: 'Issued', message: '' } as const;
@@ -68,8 +68,8 @@ export class Sessions {
   }
 
   /** Looks the session up in this member's cache. */
-  async find(use: Use, secret: string): Promise<GoodSession | undefined> {
-    const stored = findSession(this.#deps.store, nameOf(use, secret));
+  async find(use: SessionSecretKind, secret: string): Promise<ValidSession | undefined> {
+    const stored = findSession(this.#deps.store, sessionNameOfSecret(use, secret));
     const opened = stored === undefined ? undefined : await this.#open(stored.session);
     if (stored === undefined || opened === undefined) return undefined;
     const user = await checkCredential(opened.content, this.#deps);
@@ -85,7 +85,7 @@ export class Sessions {
   }
 
   /** Extends the session in the background. Without quorum, it is left for a later request. */
-  renew({ session, entry, untilMs }: GoodSession): void {
+  renew({ session, entry, untilMs }: ValidSession): void {
     const { clock, store } = this.#deps;
     const { metadata, spec, status } = session;
     const endMs = Math.min(untilMs, clock.now() + lifeMs.cookie);
@@ -116,6 +116,6 @@ export class Sessions {
   }
 }
 
-export function nameOf(use: Use, secret: string): string {
+export function sessionNameOfSecret(use: SessionSecretKind, secret: string): string {
   return sha256Hex(`${use} ${secret}`).slice(0, 40);
 }

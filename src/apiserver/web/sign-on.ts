@@ -8,17 +8,17 @@ import type { Logger } from '../../base/logger.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readClientSecret } from '../authn/oidc-settings.ts';
 import type { OidcIssuer, OidcSettings } from '../authn/oidc.ts';
-import type { Answer } from '../http/answer.ts';
+import type { HttpResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { setCookie, signOnCookie } from './cookies.ts';
 import { originOf } from './cross-site.ts';
-import type { Seals } from './seals.ts';
+import type { StringCipher } from './seals.ts';
 import { redirectTo } from './serve-page.ts';
 import { beginSession, requireQuorum, type SessionRouteDeps } from './session-routes.ts';
 
 export interface SignOnDeps extends SessionRouteDeps {
   readonly oidc: OidcIssuer;
-  readonly seals: Seals;
+  readonly seals: StringCipher;
   readonly logger: Logger;
 }
 
@@ -38,7 +38,7 @@ const lifeMs = 12 * 3_600_000;
 const maxNextLength = 1_500; // the path is stored in a cookie, which holds 4 kB
 
 /** The code flow of OpenID Connect with PKCE, and with a client secret if the settings name one. */
-export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
+export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<HttpResponse> {
   return orBackToLogin(deps, async () => {
     const settings = requireSettings(deps);
     const { authorizationUrl, scopes } = await deps.oidc.discover(settings);
@@ -71,7 +71,7 @@ export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answe
   });
 }
 
-export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
+export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<HttpResponse> {
   return orBackToLogin(deps, async () => {
     const settings = requireSettings(deps);
     const attempt = await readAttempt(exchange, settings, deps);
@@ -135,7 +135,7 @@ function readNext(text: string | null): string {
 async function orBackToLogin(
   { logger, memberName }: SignOnDeps,
   run: () => Promise<string>,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   try {
     return redirectTo(await run());
   } catch (error) {

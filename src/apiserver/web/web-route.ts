@@ -1,10 +1,10 @@
 import { isPagePath, webPaths } from '../../api/access/web-session.ts';
 import { apiError } from '../../api/api-error.ts';
-import { type Answer, jsonAnswer } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ExtraRoute } from '../paths/extra-route.ts';
 import { servePage } from './serve-page.ts';
-import { deleteOwn, issueCode, listOwn, showSession, signIn, signOut } from './session-routes.ts';
+import { deleteOwnSession, issueSignInCode, listOwnSessions, showSession, signIn, signOut } from './session-routes.ts';
 import { finishSignOn, startSignOn, type SignOnDeps } from './sign-on.ts';
 
 export interface WebDeps extends SignOnDeps {
@@ -12,19 +12,19 @@ export interface WebDeps extends SignOnDeps {
   readonly webDirectory?: string | undefined;
 }
 
-type Handler = (exchange: Exchange, deps: WebDeps) => Promise<Answer>;
+type Handler = (exchange: Exchange, deps: WebDeps) => Promise<HttpResponse>;
 
 const asJson =
   (handle: (exchange: Exchange, deps: WebDeps) => Promise<object>): Handler =>
   async (exchange, deps) =>
-    jsonAnswer(200, await handle(exchange, deps), { 'cache-control': 'no-store' });
+    jsonResponse(200, await handle(exchange, deps), { 'cache-control': 'no-store' });
 
 const handlers: ReadonlyMap<string, Handler> = new Map([
   [`GET ${webPaths.session}`, asJson(showSession)],
   [`POST ${webPaths.session}`, asJson(signIn)],
   [`DELETE ${webPaths.session}`, asJson(signOut)],
-  [`POST ${webPaths.codes}`, asJson(issueCode)],
-  [`GET ${webPaths.sessions}`, asJson(listOwn)],
+  [`POST ${webPaths.codes}`, asJson(issueSignInCode)],
+  [`GET ${webPaths.sessions}`, asJson(listOwnSessions)],
   [`GET ${webPaths.signOn}`, startSignOn],
   [`GET ${webPaths.callback}`, finishSignOn],
 ]);
@@ -40,7 +40,7 @@ export function createWebRoute(deps: WebDeps): ExtraRoute {
       if ((pathname === '/' || isPagePath(pathname)) && (method === 'GET' || method === 'HEAD'))
         return servePage(exchange, deps.webDirectory);
       if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
-        return jsonAnswer(200, await deleteOwn(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
+        return jsonResponse(200, await deleteOwnSession(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
       const handle = handlers.get(`${method} ${pathname}`);
       if (handle === undefined) throw apiError('MethodNotAllowed', `${method} is not supported at this path`);
       return handle(exchange, deps);

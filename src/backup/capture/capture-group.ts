@@ -14,8 +14,8 @@ import { withoutTenantText } from '../../api/tenant-text.ts';
 import { atMostEvery } from '../../base/at-most-every.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { watchListUntil } from '../../runtime/watch-until.ts';
-import type { Wanted } from '../list-wanted.ts';
-import { reach, type ContentDeps } from '../open-content.ts';
+import type { ItemToBackUp } from '../list-items-to-back-up.ts';
+import { requireMemberEndpoint, type ContentDeps } from '../open-content.ts';
 import { getSubject } from '../subject-access.ts';
 import type { Group } from './group-subjects.ts';
 
@@ -50,7 +50,7 @@ export async function captureGroup(
     const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
     const hasGroups = !lacksFeature(cluster?.status, 'snapshotGroups');
     // Look up each subject's member again, because it may have moved since the group was formed.
-    const members = new Map<Wanted, string>();
+    const members = new Map<ItemToBackUp, string>();
     for (const subject of group)
       await findMember(deps, subject, signal).then(
         (member) => members.set(subject, member),
@@ -67,12 +67,12 @@ export async function captureGroup(
   return results;
 }
 
-async function findMember(deps: ContentDeps, subject: Wanted, signal: AbortSignal): Promise<string> {
+async function findMember(deps: ContentDeps, subject: ItemToBackUp, signal: AbortSignal): Promise<string> {
   const source = await getSubject(deps.clusterApi, subject, signal);
   if (source === undefined) throw new Error('it was deleted during the backup');
   if (source.metadata.uid !== subject.uid) throw new Error(replaced);
   const member = source.status?.member ?? '';
-  await reach(deps, member, signal);
+  await requireMemberEndpoint(deps, member, signal);
   return member;
 }
 
@@ -111,7 +111,7 @@ async function captureTogether(
 }
 
 interface Blocker {
-  readonly subject: Wanted;
+  readonly subject: ItemToBackUp;
   readonly error: Error;
 }
 
@@ -133,7 +133,7 @@ async function createSnapshots(
 
 async function waitForSnapshots(
   deps: ContentDeps,
-  names: ReadonlyMap<Wanted, string>,
+  names: ReadonlyMap<ItemToBackUp, string>,
   { schedule, results }: Capture,
   signal: AbortSignal,
 ): Promise<Blocker | undefined> {
@@ -141,7 +141,7 @@ async function waitForSnapshots(
   const startMs = clock.monotonicMs();
   const open = new Map(names);
   const requireOnline = atMostEvery(clock, memberCheckMs, async (members: ReadonlySet<string>) => {
-    for (const member of members) await reach(deps, member, signal);
+    for (const member of members) await requireMemberEndpoint(deps, member, signal);
   });
   const scope = { labelSelector: `${backupLabel}=${schedule}` };
   const { blocker } = await watchListUntil({ clusterApi, clock, signal }, snapshots, scope, async (all) => {
@@ -166,7 +166,7 @@ async function waitForSnapshots(
 /** Returns undefined while the snapshot is in progress. */
 function evaluateTaking(
   seen: Snapshot | undefined,
-  { uid }: Wanted,
+  { uid }: ItemToBackUp,
   waitedMs: number,
 ): { readonly blocks: string } | { readonly result: Error | Snapshot } | undefined {
   if (seen === undefined || seen.metadata.deletionTimestamp !== undefined)
@@ -183,7 +183,7 @@ function evaluateTaking(
   return waitedMs < (limitsMs[ready?.reason ?? ''] ?? timeoutMs) ? undefined : { blocks: message };
 }
 
-function describeSource({ kind, name }: Wanted): SnapshotOf {
+function describeSource({ kind, name }: ItemToBackUp): SnapshotOf {
   return { kind: kind === 'Instance' ? kind : 'StorageVolume', name };
 }
 

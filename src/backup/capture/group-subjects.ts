@@ -1,12 +1,12 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
-import type { Wanted } from '../list-wanted.ts';
+import type { ItemToBackUp } from '../list-items-to-back-up.ts';
 
 /** Instances and volumes of one namespace and one member, which are captured at one moment. */
-export type Group = readonly Wanted[];
+export type Group = readonly ItemToBackUp[];
 
 interface Objects {
   readonly instances: readonly Instance[];
@@ -25,7 +25,7 @@ const maxInstances = 8;
  * writable volumes on its member, and through them with their other writers. If such a group has too many instances, the
  * volumes that they share are snapshotted separately.
  */
-export function groupSubjects(wanted: readonly Wanted[], objects: Objects): readonly Group[] {
+export function groupSubjects(wanted: readonly ItemToBackUp[], objects: Objects): readonly Group[] {
   const subjects = wanted.filter(({ kind }) => kind !== 'Image');
   const uids = new Set(subjects.map(({ uid }) => uid));
   const attachments = listAttachments(objects).filter((pair) => pair.every((uid) => uids.has(uid)));
@@ -40,7 +40,7 @@ export function groupSubjects(wanted: readonly Wanted[], objects: Objects): read
 }
 
 /** Takes one group from each namespace in turn, so that no namespace's disks wait for all those of another. */
-export function alternateNamespaces(groups: readonly Group[]): readonly Group[] {
+export function interleaveByNamespace(groups: readonly Group[]): readonly Group[] {
   return [...Map.groupBy(groups, ([first]) => first?.namespace).values()]
     .flatMap((own) => own.map((group, round) => ({ group, round })))
     .toSorted((a, b) => a.round - b.round)
@@ -51,7 +51,7 @@ function listAttachments({ instances, volumes, profiles }: Objects): readonly At
   const volumesByKey = new Map(volumes.map((one) => [keyOf(one), one]));
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   return instances.flatMap((instance) => {
-    const { devices } = expandPresent(instance, (name) =>
+    const { devices } = expandWithExistingProfiles(instance, (name) =>
       profilesByKey.get(keyInNamespaceOf(instance, name)),
     );
     const written = [...devices.values()].flatMap(({ disk }) =>

@@ -9,7 +9,7 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { TenantText } from '../../api/tenant-text.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { createDrillNamespace, type NamespaceDeps, longestRemovalMs } from './drill-namespaces.ts';
@@ -45,7 +45,7 @@ export async function drillInstance(
     name,
     backup,
     passed,
-    message: briefLine(message, 500),
+    message: sanitizeAndTruncateLine(message, 500),
     durationSeconds: Math.round((clock.monotonicMs() - startMs) / 1_000),
   });
   try {

@@ -83,7 +83,7 @@ export function reportDrill(
  * Returns the instances to test, which are those that failed the last drill and the next ones in round-robin order, and
  * the cursor for the following drill.
  */
-export function chooseSample(
+export function chooseInstancesToDrill(
   candidates: readonly Candidate[],
   { spec, status }: BackupSchedule,
 ): { readonly sample: readonly Candidate[]; readonly cursor: string | undefined } {

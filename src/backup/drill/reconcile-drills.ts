@@ -6,19 +6,19 @@ import { backupSchedules as resource, members } from '../../api/generated/resour
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { orderBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { commit } from '../../runtime/commit.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
-import { openPlace, openPlacedBackup } from '../open-place.ts';
+import { openBackupDestination, openBackupAtDestination } from '../open-backup-destination.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
 import { withIdleTimeout } from '../idle-timeout.ts';
 import { drillInstance } from './drill-instance.ts';
 import { deleteDrillNamespaces, removeDrillNamespaces } from './drill-namespaces.ts';
 import {
-  chooseSample,
+  chooseInstancesToDrill,
   findNewestBackup,
   planDrill,
   reportDrill,
@@ -49,7 +49,7 @@ export async function reconcileDrills(deps: BackupDeps, signal: AbortSignal): Pr
     handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);
-  const isNews = differsIn(({ metadata, spec, status }: BackupSchedule) => [
+  const isNews = createChangePredicate(({ metadata, spec, status }: BackupSchedule) => [
     ...[metadata.uid, spec],
     ...[status?.running?.id, status?.drill?.running?.id],
   ]);
@@ -86,7 +86,7 @@ async function reconcile(
   }
   const outcome = await run(deps, planned, running, signal).catch((error: unknown): DrillOutcome => {
     signal.throwIfAborted();
-    return { state: 'Failed', message: briefLine(describeError(error), 1_000) };
+    return { state: 'Failed', message: sanitizeAndTruncateLine(describeError(error), 1_000) };
   });
   announce(
     deps,
@@ -124,7 +124,7 @@ async function run(
   let backup = findNewestBackup(stored);
   if (backup === undefined) return { state: 'Skipped', message: 'there is no backup yet' };
   const items = await listInstances(deps, stored, backup, signal);
-  const { sample, cursor } = chooseSample(items, stored);
+  const { sample, cursor } = chooseInstancesToDrill(items, stored);
   if (sample.length === 0) return { state: 'Skipped', message: `backup ${backup} has no instance` };
   const results: InstanceResult[] = [];
   await removeDrillNamespaces(deps, name, signal);
@@ -163,7 +163,7 @@ function listInstances(deps: BackupDeps, stored: BackupSchedule, backup: string,
   return withIdleTimeout(
     deps.clock,
     async (_moved, until) => {
-      const { index } = await openPlacedBackup(await openPlace(deps, stored, until), backup, until);
+      const { index } = await openBackupAtDestination(await openBackupDestination(deps, stored, until), backup, until);
       return index.items.filter(({ kind }) => kind === 'Instance');
     },
     signal,

@@ -1,12 +1,12 @@
 import { link, lstat, lutimes, mkdir, symlink } from 'node:fs/promises';
-import { showName, type Entry } from '../../base/tar/entry.ts';
-import { damaged } from '../../base/tar/header.ts';
+import { printableEntryName, type Entry } from '../../base/tar/entry.ts';
+import { malformedArchiveError } from '../../base/tar/header.ts';
 import type { Disk } from './open-disk.ts';
-import { findBelow, readSubtree } from './read-subtree.ts';
+import { findRelativePath, readSubtree } from './read-subtree.ts';
 import { readTime, writeFile } from './write-file.ts';
 
 /** Reports an entry that is not extracted. `isLoss` is false if the entry has no content. */
-export type Skip = (name: string, reason: string, isLoss: boolean) => void;
+export type ReportSkippedEntry = (name: string, reason: string, isLoss: boolean) => void;
 
 /** PATH_MAX, without the NUL. */
 const longestPath = 4_095;
@@ -17,7 +17,7 @@ const maxHeldBytes = 256 * 1024 ** 2;
  * Extracts a file or directory as `root`, which must not exist, in a directory that no other user can write to. The disk is
  * untrusted: each entry is created exclusively, and only in a directory that was created here, so no link is ever followed.
  */
-export async function extractTree(disk: Disk, name: string, root: string, skip: Skip): Promise<void> {
+export async function extractTree(disk: Disk, name: string, root: string, skip: ReportSkippedEntry): Promise<void> {
   const tree = new Tree(root, skip);
   for await (const entry of readSubtree(disk, name)) await tree.add(entry);
   await tree.leave(0);
@@ -28,7 +28,7 @@ export async function extractTree(disk: Disk, name: string, root: string, skip: 
   }
   const [lacking] = tree.awaited.keys();
   if (lacking !== undefined)
-    throw damaged(`it has a hard link to /${showName(lacking)}, which is not a file`);
+    throw malformedArchiveError(`it has a hard link to /${printableEntryName(lacking)}, which is not a file`);
 }
 
 class Tree {
@@ -38,13 +38,13 @@ class Tree {
    */
   readonly awaited = new Map<string, string[]>();
   readonly #root: Buffer;
-  readonly #skip: Skip;
+  readonly #skip: ReportSkippedEntry;
   /** The directories on the way to the last entry. */
   readonly #open: Pick<Entry, 'mtime' | 'name'>[] = [];
   #top: string | undefined;
   #heldBytes = 0;
 
-  constructor(root: string, skip: Skip) {
+  constructor(root: string, skip: ReportSkippedEntry) {
     this.#root = Buffer.from(root);
     this.#skip = skip;
   }
@@ -58,7 +58,7 @@ class Tree {
     }
     if (name !== this.#top) {
       const depth = this.#open.findLastIndex((one) => one.name === parentOf(name)) + 1;
-      if (depth === 0) throw damaged(`/${showName(name)} is not in a directory`);
+      if (depth === 0) throw malformedArchiveError(`/${printableEntryName(name)} is not in a directory`);
       await this.leave(depth);
     }
     if (type === 'directory') {
@@ -117,7 +117,7 @@ class Tree {
   /** Checks each directory on the way: through a symbolic link, the target would be a file of this host. */
   async #hasFile(name: string): Promise<boolean> {
     const top = this.#top ?? '';
-    if (findBelow(top, name) === undefined) return false;
+    if (findRelativePath(top, name) === undefined) return false;
     const look = (one: string) => lstat(this.#locate(one)).catch(() => undefined);
     for (let parent = parentOf(name); parent !== top; parent = parentOf(parent))
       if ((await look(parent))?.isDirectory() !== true) return false;
@@ -125,7 +125,7 @@ class Tree {
   }
 
   #locate(name: string): Buffer {
-    const rest = findBelow(this.#top ?? '', name);
+    const rest = findRelativePath(this.#top ?? '', name);
     return rest === undefined ? this.#root : Buffer.concat([this.#root, Buffer.from(`/${rest}`, 'latin1')]);
   }
 }

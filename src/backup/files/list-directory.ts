@@ -3,7 +3,7 @@ import type { FileEntry } from '../../api/instance/file-entry.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Entry } from '../../base/tar/entry.ts';
 import type { Disk } from './open-disk.ts';
-import { findBelow, readSubtree } from './read-subtree.ts';
+import { findRelativePath, readSubtree } from './read-subtree.ts';
 
 export interface ListedFile extends FileEntry {
   /** The target of a symbolic link. For a hard link, the path of the file's first name, whose entry has the size. */
@@ -20,7 +20,7 @@ export async function listDirectory(disk: Disk, name: string): Promise<readonly 
   for await (const entry of readSubtree({ ...disk, isVerifiedAtEnd: false }, name)) {
     if (top === undefined && entry.type !== 'directory') return [describe(entry)];
     top ??= entry.name;
-    if (findBelow(top, entry.name)?.includes('/') === false) listed.push(describe(entry));
+    if (findRelativePath(top, entry.name)?.includes('/') === false) listed.push(describe(entry));
     if (listed.length > maxEntries) throw new Error(`the directory has more than ${maxEntries} entries`);
   }
   return listed.toSorted((a, b) => compareText(a.name, b.name));

@@ -1,12 +1,12 @@
 import type { FileHandle } from 'node:fs/promises';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { corrupt, isExt4, openFileSystem, superblockEnd } from './ext4/file-system.ts';
+import { corruptFileSystemError, isExt4, openFileSystem, superblockEnd } from './ext4/file-system.ts';
 import { readTree } from './ext4/read-tree.ts';
-import { prepareReplay, refuseUnfrozen, replayJournal } from './ext4/replay-journal.ts';
+import { prepareReplay, unfrozenFileSystemError, replayJournal } from './ext4/replay-journal.ts';
 import type { Disk } from './open-disk.ts';
 import { listPartitions, type Partition, type ReadAt } from './partitions.ts';
 import { readSubtree } from './read-subtree.ts';
-import { cropSpool, fillSpool, type Spool } from './spool.ts';
+import { cropSpoolToPartition, fillSpool, type Spool } from './spool.ts';
 
 export interface RawDiskOptions {
   /** An empty file into which the disk is copied, because a backup can only be read sequentially. */
@@ -33,7 +33,7 @@ export async function openRawDisk(packed: Disk, options: RawDiskOptions, signal:
     ({ start, sizeBytes }: Partition): ReadAt =>
     async (at, lengthBytes) => {
       advance();
-      if (at + lengthBytes > sizeBytes) throw corrupt('it refers to data beyond its end');
+      if (at + lengthBytes > sizeBytes) throw corruptFileSystemError('it refers to data beyond its end');
       return (await spool.file.read(Buffer.alloc(lengthBytes), 0, lengthBytes, start + at)).buffer;
     };
   const partitions = await listPartitions(open(whole), whole.sizeBytes);
@@ -51,12 +51,12 @@ export async function openRawDisk(packed: Disk, options: RawDiskOptions, signal:
   if (fileSystem.needsRecovery) {
     const program = await prepareReplay(fileSystem);
     report('the file system was not frozen: replaying its journal in the temporary copy');
-    await cropSpool(spool, chosen, advance);
+    await cropSpoolToPartition(spool, chosen, advance);
     await replayJournal(program, spool.file, signal);
     fileSystem = await openFileSystem(open({ ...chosen, start: 0 }));
     // e2fsck can exit with 0 after it has skipped a damaged transaction, and records that only in the superblock.
     if (fileSystem.needsRecovery || fileSystem.hasErrors)
-      throw refuseUnfrozen('it has errors after the replay of its journal');
+      throw unfrozenFileSystemError('it has errors after the replay of its journal');
   }
   return { read: (name = '') => readTree(fileSystem, name), isVerifiedAtEnd: false };
 }

@@ -1,17 +1,17 @@
 import { posix } from 'node:path';
-import { describeFile, showName, type Entry } from '../../base/tar/entry.ts';
+import { describeFile, printableEntryName, type Entry } from '../../base/tar/entry.ts';
 import type { Disk } from './open-disk.ts';
 
 /** The limit of symlinks to follow. Each one costs another read of the backup from its start. */
 const maxLinks = 16;
 
 /** Converts a user's path to the name of an entry. */
-export function nameEntry(path: string): string {
+export function pathToEntryName(path: string): string {
   return resolve(Buffer.from(path).toString('latin1'));
 }
 
 /** Returns the rest of a name below a directory, or undefined if it is not below it. */
-export function findBelow(directory: string, name: string): string | undefined {
+export function findRelativePath(directory: string, name: string): string | undefined {
   if (directory === '') return name === '' ? undefined : name;
   return name.startsWith(`${directory}/`) ? name.slice(directory.length + 1) : undefined;
 }
@@ -24,8 +24,8 @@ export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Ent
     try {
       const found = await seek(entries, wanted);
       if (found === undefined) {
-        const via = wanted === name ? '' : `, to which /${showName(name)} links,`;
-        throw new Error(`/${showName(wanted)}${via} not found`);
+        const via = wanted === name ? '' : `, to which /${printableEntryName(name)} links,`;
+        throw new Error(`/${printableEntryName(wanted)}${via} not found`);
       }
       if (typeof found !== 'string') return yield* readBelow(found, entries, disk.isVerifiedAtEnd);
       wanted = found;
@@ -33,7 +33,7 @@ export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Ent
       await entries.return(undefined);
     }
   }
-  throw new Error(`/${showName(name)} leads through more than ${maxLinks} links`);
+  throw new Error(`/${printableEntryName(name)} leads through more than ${maxLinks} links`);
 }
 
 /** Yields exactly one root entry first, because an archive may have its root twice, or not at all. */
@@ -50,7 +50,7 @@ async function seek(
   for (;;) {
     const { value: entry } = await entries.next();
     if (entry === undefined) return undefined;
-    const rest = entry.name === wanted ? '' : findBelow(entry.name, wanted);
+    const rest = entry.name === wanted ? '' : findRelativePath(entry.name, wanted);
     if (rest === undefined) continue;
     if (entry.type === 'link') return resolve(entry.target, rest);
     if (entry.type === 'symlink') return resolve(posix.dirname(entry.name), entry.target, rest);
@@ -66,7 +66,7 @@ async function* readBelow(
   yield top;
   let isInside = top.type === 'directory';
   for await (const entry of rest) {
-    isInside &&= findBelow(top.name, entry.name) !== undefined;
+    isInside &&= findRelativePath(top.name, entry.name) !== undefined;
     if (isInside) yield entry;
     else if (!readsAll) return;
   }

@@ -32,7 +32,7 @@ export async function fillSpool(file: FileHandle, disk: Entry): Promise<Spool> {
 }
 
 /** Moves a partition to the start of the file, and drops the rest. `onChunk` may throw to stop it. */
-export async function cropSpool(
+export async function cropSpoolToPartition(
   { file, filled }: Spool,
   { start, sizeBytes }: Partition,
   onChunk: () => void,

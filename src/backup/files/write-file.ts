@@ -25,7 +25,7 @@ export async function writeContent(file: FileHandle, entry: Entry): Promise<void
 }
 
 /** The content with its holes filled, for a pipe or a device. */
-export async function* readDense({ content, sizeBytes }: Entry): AsyncGenerator<Buffer> {
+export async function* readWithHolesFilled({ content, sizeBytes }: Entry): AsyncGenerator<Buffer> {
   let end = 0;
   function* fill(until: number): Generator<Buffer> {
     for (; end < until; end += zeros.length) yield zeros.subarray(0, Math.min(zeros.length, until - end));

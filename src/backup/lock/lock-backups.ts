@@ -4,9 +4,9 @@ import { findLongestLockDays } from '../../api/cluster/backup.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { BackupLabel } from '../backup-index.ts';
+import type { BackupHeader } from '../backup-index.ts';
 import type { BackupStore, FileVersion, VersionRef, VersionedStore } from '../backup-store.ts';
-import { listBackups, listSiblings } from '../catalog.ts';
+import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';
 import { isRepositoryName } from '../restic/repository.ts';
 import { listExpired, type Retention } from '../retention.ts';
 import { chooseVersions } from './choose-versions.ts';
@@ -14,7 +14,7 @@ import {
   type LockedFile,
   type VersionList,
   findLists,
-  listDirectory,
+  versionListDirectory,
   readListedBackups,
   readListedFiles,
   writeList,
@@ -27,10 +27,10 @@ export interface LockStatus {
   readonly warning: string | undefined;
 }
 
-export interface LockOrder {
+export interface LockRequest {
   readonly backupStore: BackupStore;
   /** The backup that has just finished. */
-  readonly label: BackupLabel;
+  readonly label: BackupHeader;
   readonly lockDays: number;
   readonly retention: Retention;
   /** Taken from the cluster, not from the bucket, where a false list could claim that everything is locked. */
@@ -43,15 +43,15 @@ export interface LockOrder {
 const dayMs = 86_400_000;
 const parallelRequests = 8;
 
-export function requireVersions({ versions }: BackupStore): VersionedStore {
+export function requireVersionedStore({ versions }: BackupStore): VersionedStore {
   if (versions === undefined) throw new Error('only an S3 bucket can lock backups');
   return versions;
 }
 
 /** Locks all that the schedule's retained backups need, and then a list of it. */
-export async function lockBackups(order: LockOrder, signal: AbortSignal): Promise<LockStatus> {
+export async function lockBackups(order: LockRequest, signal: AbortSignal): Promise<LockStatus> {
   const { backupStore, label, nowMs, previous, report } = order;
-  const versions = requireVersions(backupStore);
+  const versions = requireVersionedStore(backupStore);
   const lastList = previous && { path: previous.path, versionId: previous.versionID };
   const backups = await listRetained(order, lastList, signal);
   const repositories = new Set(backups.map(({ repository }) => repository).filter(isRepositoryName));
@@ -72,7 +72,7 @@ export async function lockBackups(order: LockOrder, signal: AbortSignal): Promis
     throw new Error(`${path} was not read back as it was written, or exceeds 512 MiB`);
   await versions.lock(list, list.untilMs, signal);
   for (const old of lists.filter(({ isCurrent, untilMs }) => isCurrent && untilMs < nowMs))
-    await backupStore.remove(listDirectory, basename(old.path), signal);
+    await backupStore.remove(versionListDirectory, basename(old.path), signal);
   return {
     lockedUntil: formatTimestamp(list.untilMs),
     versionList: { path, versionID: list.versionId },
@@ -82,14 +82,14 @@ export async function lockBackups(order: LockOrder, signal: AbortSignal): Promis
 
 /** Includes the backups that the retention rules keep, although someone else has deleted them since the last list. */
 async function listRetained(
-  { backupStore, label, retention }: LockOrder,
+  { backupStore, label, retention }: LockRequest,
   lastList: VersionRef | undefined,
   signal: AbortSignal,
-): Promise<readonly BackupLabel[]> {
+): Promise<readonly BackupHeader[]> {
   const present = (await listBackups(backupStore, signal)).filter(({ state }) => state !== 'Unfinished');
-  const listed = lastList ? await readListedBackups(requireVersions(backupStore), lastList, signal) : [];
+  const listed = lastList ? await readListedBackups(requireVersionedStore(backupStore), lastList, signal) : [];
   const byId = new Map([...present, ...listed].map((one) => [one.id, one]));
-  const siblings = listSiblings([...byId.values()], label).toSorted((a, b) =>
+  const siblings = listBackupsOfSameSchedule([...byId.values()], label).toSorted((a, b) =>
     compareText(b.startedAt, a.startedAt),
   );
   const expired = listExpired(siblings, label, retention);
@@ -98,7 +98,7 @@ async function listRetained(
 
 /** A lock is set beyond its period, so that most runs need not extend it. */
 async function extendLocks(
-  { backupStore, lockDays, nowMs, report }: LockOrder,
+  { backupStore, lockDays, nowMs, report }: LockRequest,
   files: readonly LockedFile[],
   signal: AbortSignal,
 ): Promise<readonly LockedFile[]> {
@@ -107,7 +107,7 @@ async function extendLocks(
   const targetMs = 1_000 * Math.floor((nowMs + findLongestLockDays(lockDays) * dayMs) / 1_000);
   const lock = async (file: LockedFile, index: number): Promise<LockedFile> => {
     await report(`locking: ${index} of ${due.length} objects`);
-    return { ...file, untilMs: await requireVersions(backupStore).lock(file, targetMs, signal) };
+    return { ...file, untilMs: await requireVersionedStore(backupStore).lock(file, targetMs, signal) };
   };
   const extended = await mapConcurrently(due, parallelRequests, lock);
   return [...files.filter((file) => !isDue(file)), ...extended];

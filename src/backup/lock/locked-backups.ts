@@ -5,21 +5,21 @@ import { systemClock } from '../../base/clock.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { BackupLabel } from '../backup-index.ts';
+import type { BackupHeader } from '../backup-index.ts';
 import type { BackupStore, VersionedStore } from '../backup-store.ts';
 import { findStartMs, listBackups } from '../catalog.ts';
 import { isTransient, statusOf } from '../s3-retry.ts';
 import {
   type StoredList,
   findLists,
-  listDirectory,
+  versionListDirectory,
   readListedBackups,
   readListedFiles,
-  viewVersions,
+  openStoreAtVersions,
   findTampering,
 } from './version-list.ts';
 
-export interface ListedBackup extends BackupLabel {
+export interface ListedBackup extends BackupHeader {
   /** When the server received the list through which this backup is read. */
   readonly lockedAt?: string;
   readonly lockedUntil?: string;
@@ -44,7 +44,7 @@ const parallelRequests = 8;
 const clockSkewMs = 3_600_000;
 
 /** Lists the backups in the destination, and those that only their locks have kept. */
-export async function listWithLocked(
+export async function listBackupsIncludingLocked(
   backupStore: BackupStore,
   signal: AbortSignal,
   warn: Warn,
@@ -55,7 +55,7 @@ export async function listWithLocked(
     return { backups: (await listBackups(backupStore, signal, warn)).map(withoutLock), suspicion: undefined };
   const skip =
     (what: string) =>
-    (error: unknown): readonly BackupLabel[] => {
+    (error: unknown): readonly BackupHeader[] => {
       signal.throwIfAborted();
       warn(`warning: cannot read ${what}: ${describeError(error)}`);
       return [];
@@ -100,7 +100,7 @@ async function openFirstWith(
     const label = (await readListedBackups(versions, list, signal)).find((one) => one.id === id);
     if (label === undefined) continue;
     const files = await readListedFiles(versions, list, signal);
-    return { label: describeLocked(label, list), backupStore: viewVersions(versions, files) };
+    return { label: describeLocked(label, list), backupStore: openStoreAtVersions(versions, files) };
   }
   return undefined;
 }
@@ -115,7 +115,7 @@ export async function findExpiredBackup(
   return versions && openFirstWith(versions, lists.toReversed(), id, signal);
 }
 
-export function refuseSuspicious({ suspicion }: BackupListing): void {
+export function throwIfTamperingSuspected({ suspicion }: BackupListing): void {
   if (suspicion !== undefined)
     throw new Error(
       `${suspicion}; choose a backup with --id, by the column LOCKED AT of "muster backup list PLACE"`,
@@ -134,14 +134,14 @@ async function findLockedLists(
     );
   } catch (error) {
     // Backups without locks need neither a server with versions nor the permission to list them.
-    if (isTransient(error) || (await backupStore.listTree(listDirectory, signal)).length > 0) throw error;
+    if (isTransient(error) || (await backupStore.listTree(versionListDirectory, signal)).length > 0) throw error;
     if (statusOf(error) === 403)
       warn?.('note: without the permission s3:ListBucketVersions, no locked backup is found');
     return [];
   }
 }
 
-function describeLocked(label: BackupLabel, { untilMs, writtenMs }: StoredList): ListedBackup {
+function describeLocked(label: BackupHeader, { untilMs, writtenMs }: StoredList): ListedBackup {
   return { ...label, lockedAt: formatTimestamp(writtenMs), lockedUntil: formatTimestamp(untilMs) };
 }
 

@@ -4,8 +4,8 @@ import { Readable } from 'node:stream';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { splitLines } from '../../base/split-lines.ts';
-import { isBackupLabel } from '../backup-directory.ts';
-import type { BackupLabel } from '../backup-index.ts';
+import { isBackupHeader } from '../backup-directory.ts';
+import type { BackupHeader } from '../backup-index.ts';
 import type { BackupStore, FileVersion, TreeFile, VersionRef, VersionedStore } from '../backup-store.ts';
 
 export interface LockedFile extends VersionRef, TreeFile {
@@ -14,14 +14,14 @@ export interface LockedFile extends VersionRef, TreeFile {
 }
 
 export interface VersionList {
-  readonly backups: readonly BackupLabel[];
+  readonly backups: readonly BackupHeader[];
   readonly files: readonly LockedFile[];
 }
 
 /** A version list in the bucket, with the earliest end of its files' locks. */
 export type StoredList = FileVersion & LockedFile;
 
-export const listDirectory = 'locked';
+export const versionListDirectory = 'locked';
 const listFormat = 'muster-version-list/1';
 const namePattern = /^locked\/[a-z\d-]+\.until-(\d+)\.ndjson$/;
 /** About two million objects, or 30 TiB. */
@@ -34,7 +34,7 @@ export async function findLists(
   signal: AbortSignal,
 ): Promise<readonly StoredList[]> {
   return (
-    (await versions.list(listDirectory, signal))
+    (await versions.list(versionListDirectory, signal))
       .map((one) => ({ ...one, untilMs: 1_000 * Number(namePattern.exec(one.path)?.[1]) }))
       .filter(
         ({ sizeBytes, untilMs }) => sizeBytes <= maxListBytes && !Number.isNaN(new Date(untilMs).getTime()),
@@ -65,8 +65,8 @@ export async function writeList(
     for (const line of [{ format: listFormat, backups }, ...files])
       yield Buffer.from(`${JSON.stringify(line)}\n`);
   }
-  await backupStore.write(listDirectory, name, Readable.from(formatLines()), signal);
-  return `${listDirectory}/${name}`;
+  await backupStore.write(versionListDirectory, name, Readable.from(formatLines()), signal);
+  return `${versionListDirectory}/${name}`;
 }
 
 /** Reads only the first line. Returns nothing for other content, since anyone with the credentials can add a list. */
@@ -74,7 +74,7 @@ export async function readListedBackups(
   versions: VersionedStore,
   list: VersionRef,
   signal: AbortSignal,
-): Promise<readonly BackupLabel[]> {
+): Promise<readonly BackupHeader[]> {
   const held: Uint8Array[] = [];
   let heldBytes = 0;
   for await (const chunk of (await versions.open(list, signal)) ?? []) {
@@ -85,7 +85,7 @@ export async function readListedBackups(
   }
   const header = parseJson(Buffer.concat(held).toString());
   const backups: unknown = isJsonObject(header) && header['format'] === listFormat && header['backups'];
-  return Array.isArray(backups) ? backups.filter(isBackupLabel) : [];
+  return Array.isArray(backups) ? backups.filter(isBackupHeader) : [];
 }
 
 export async function readListedFiles(
@@ -102,7 +102,7 @@ export async function readListedFiles(
 }
 
 /** Returns the destination as it was when these files were listed. */
-export function viewVersions(versions: VersionedStore, files: readonly LockedFile[]): BackupStore {
+export function openStoreAtVersions(versions: VersionedStore, files: readonly LockedFile[]): BackupStore {
   const byPath = new Map(files.map((file) => [file.path, file]));
   const refuse = (): Promise<never> => Promise.reject(new Error('a locked backup is read-only'));
   return {

@@ -1,10 +1,10 @@
-import { inheritBackupsAnnotation, type PointItem } from '../../api/cluster/restore-point.ts';
+import { inheritBackupsAnnotation, type RestorePointItem } from '../../api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
 import { identityOf } from '../../api/identity.ts';
 import { compareText } from '../../base/compare-text.ts';
-import type { BackupIndex, BackupLabel } from '../backup-index.ts';
+import type { BackupIndex, BackupHeader } from '../backup-index.ts';
 
 /** The UID of each namespace, by its name. */
 export type NamespaceUids = ReadonlyMap<string, string>;
@@ -16,7 +16,7 @@ const maxItems = 4_000;
 export function groupItems({
   items,
   missing,
-}: Pick<BackupIndex, 'items' | 'missing'>): Map<string, PointItem[]> {
+}: Pick<BackupIndex, 'items' | 'missing'>): Map<string, RestorePointItem[]> {
   const all = [
     ...items.map(({ kind, namespace, name, object, sizeBytes, capture }) => ({
       kind,
@@ -28,7 +28,7 @@ export function groupItems({
     })),
     ...missing.map(({ kind, namespace, name }) => ({ kind, namespace, name, missing: true })),
   ].toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.name, b.name));
-  const groups = new Map<string, PointItem[]>();
+  const groups = new Map<string, RestorePointItem[]>();
   for (const { namespace, kind, ...rest } of all) {
     if (kind === 'Image') continue;
     const group = groups.get(namespace) ?? [];
@@ -42,10 +42,10 @@ export function groupItems({
  * Returns a RestorePoint for each namespace in a backup. A namespace that was recreated since gets none, unless the schedule
  * lets it inherit the backup.
  */
-export function buildPoints(
+export function buildRestorePoints(
   schedule: BackupSchedule,
-  { id, startedAt }: Pick<BackupLabel, 'id' | 'startedAt'>,
-  groups: ReadonlyMap<string, readonly PointItem[]>,
+  { id, startedAt }: Pick<BackupHeader, 'id' | 'startedAt'>,
+  groups: ReadonlyMap<string, readonly RestorePointItem[]>,
   uids: { readonly atBackup: NamespaceUids; readonly current: NamespaceUids },
 ): readonly RestorePoint[] {
   const { name, uid = '' } = schedule.metadata;
@@ -68,7 +68,7 @@ export function buildPoints(
 }
 
 /** Whether the schedule that created the point exists, and still grants it. */
-export function isGranted(schedule: BackupSchedule | undefined, { metadata, spec }: RestorePoint): boolean {
+export function isRestorePointGranted(schedule: BackupSchedule | undefined, { metadata, spec }: RestorePoint): boolean {
   if (schedule === undefined || metadata.ownerReferences?.[0]?.uid !== schedule.metadata.uid) return false;
   return spec.inherited !== true || mayInherit(schedule, spec.namespaceUID);
 }

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { namespaces } from '../../api/builtin.ts';
 import { hasFeature } from '../../api/cluster/features.ts';
-import { countPointItems, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
+import { summarizeRestorePoint, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, clusters, restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
@@ -9,17 +9,17 @@ import { clusterName } from '../../api/names.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { listBackups } from '../catalog.ts';
 import { readListedBackups } from '../lock/version-list.ts';
-import { openPlace, openPlacedBackup } from '../open-place.ts';
+import { openBackupDestination, openBackupAtDestination } from '../open-backup-destination.ts';
 import type { OpenedBackup } from '../open-backup.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
-import { buildPoints, groupItems, isGranted, type NamespaceUids } from './plan-points.ts';
+import { buildRestorePoints, groupItems, isRestorePointGranted, type NamespaceUids } from './plan-points.ts';
 
 export interface PointDeps extends BackupDeps {
   /** Returns the namespaces in a backup's store. */
@@ -56,7 +56,7 @@ export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Pro
     handle: (name, until) => orAborted(reconcile(deps, published, name, until), until),
   });
   informer.start(signal);
-  const matters = differsIn((one: BackupSchedule) => [describeVersion(one), one.status?.lastRun]);
+  const matters = createChangePredicate((one: BackupSchedule) => [describeVersion(one), one.status?.lastRun]);
   ownKeys(informer, matters).feed(queue, signal);
   await queue.run(signal);
 }
@@ -86,7 +86,7 @@ async function reconcile(
   if (!hasFeature(cluster?.status, 'restorePoints')) return { recheckMs: upgradeMs };
   const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
   // Delete revoked RestorePoints first, so that this works even if the destination cannot be reached.
-  const granted = await retain(deps, items, (one) => isGranted(schedule, one), signal);
+  const granted = await retain(deps, items, (one) => isRestorePointGranted(schedule, one), signal);
   if (schedule === undefined) return undefined;
   const version = describeVersion(schedule);
   const { ids } = known?.version === version ? known : { ids: new Set<string>() };
@@ -102,7 +102,7 @@ async function reconcile(
       schedule,
       'Warning',
       'ListingFailed',
-      briefLine(`cannot update the restore points: ${failure}`, 1_000),
+      sanitizeAndTruncateLine(`cannot update the restore points: ${failure}`, 1_000),
     );
   return { recheckMs: retryMs };
 }
@@ -115,7 +115,7 @@ async function publishAll(
   done: Set<string>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const place = await openPlace(deps, schedule, signal);
+  const place = await openBackupDestination(deps, schedule, signal);
   const { versions } = place.backupStore;
   const list = schedule.spec.lockDays === undefined ? undefined : schedule.status?.versionList;
   const locked =
@@ -132,7 +132,7 @@ async function publishAll(
   for (const id of [...ids].filter((one) => !done.has(one))) {
     try {
       const own = kept.filter(({ metadata }) => metadata.name === id);
-      await publish(deps, schedule, await openPlacedBackup(place, id, signal), own, signal);
+      await publish(deps, schedule, await openBackupAtDestination(place, id, signal), own, signal);
       done.add(id);
     } catch (error) {
       signal.throwIfAborted();
@@ -163,7 +163,7 @@ async function publish(
   );
   if (current.size === 0) return;
   const atBackup = deps.readNamespaces(await buffer(directory.read(index.store, signal)));
-  for (const point of buildPoints(schedule, label, groups, { atBackup, current }))
+  for (const point of buildRestorePoints(schedule, label, groups, { atBackup, current }))
     await reportReady(deps, await clusterApi.create(restorePoints, point, signal), signal);
 }
 
@@ -173,7 +173,7 @@ async function reportReady(
   signal: AbortSignal,
 ): Promise<void> {
   const status = {};
-  const text = { status: 'True', reason: 'Listed', message: countPointItems(spec) } as const;
+  const text = { status: 'True', reason: 'Listed', message: summarizeRestorePoint(spec) } as const;
   reportCondition(metadata, status, readyCondition, text, clock.now());
   await clusterApi.mergePatch(restorePoints, metadata, { status }, { subresource: 'status' }, signal);
 }

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import type { BackupLabel } from '../backup-index.ts';
-import { listBackups, listSiblings } from '../catalog.ts';
-import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './repository.ts';
+import type { BackupHeader } from '../backup-index.ts';
+import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';
+import { isRepositoryName, Repository, type RepositoryLocation, type ResticOperationOptions } from './repository.ts';
 
 export interface ChosenRepository {
   readonly name: string;
@@ -12,7 +12,7 @@ export interface ChosenRepository {
   readonly damage: string | undefined;
   readonly checkedPart?: number;
   /** The schedule's last finished backup, unless the repository is new. */
-  readonly last?: BackupLabel | undefined;
+  readonly last?: BackupHeader | undefined;
 }
 
 /** Each backup reads one part of the repository's data again, in turn. */
@@ -23,12 +23,12 @@ const parts = 50;
  * it, so after a failed check the schedule starts another one.
  */
 export async function chooseRepository(
-  place: RepositoryPlace,
-  label: BackupLabel,
-  work: Work,
+  place: RepositoryLocation,
+  label: BackupHeader,
+  work: ResticOperationOptions,
 ): Promise<ChosenRepository> {
   const prefix = `${label.schedule}-${sha256Hex(`${label.clusterId} ${place.key?.identity ?? ''}`).slice(0, 8)}-`;
-  const siblings = listSiblings(await listBackups(place.backupStore, work.signal), label);
+  const siblings = listBackupsOfSameSchedule(await listBackups(place.backupStore, work.signal), label);
   const last = siblings.find(({ state }) => state !== 'Unfinished');
   const checkedPart =
     ((Number.isInteger(last?.checkedPart) ? Math.abs(last?.checkedPart ?? 0) : 0) % parts) + 1;

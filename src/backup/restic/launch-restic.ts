@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { canJail, describeJail, findProgram, jailEnvironment, resticUser } from '../jail.ts';
+import { canJail, buildJailArgs, findProgram, jailEnvironment, resticUser } from '../jail.ts';
 
 export type ResticProcess = ChildProcessWithoutNullStreams;
 
-export interface Launch {
+export interface ResticLaunchOptions {
   readonly args: readonly string[];
   readonly password: string;
   /** Serves the repository by restic's REST protocol. */
@@ -30,7 +30,7 @@ const stuckFlag = '--stuck-request-timeout';
  * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root
  * it runs in a jail without privileges, network or the host's files. Disposing `stack` cleans up.
  */
-export async function launchRestic(launch: Launch, stack: AsyncDisposableStack): Promise<ResticProcess> {
+export async function launchRestic(launch: ResticLaunchOptions, stack: AsyncDisposableStack): Promise<ResticProcess> {
   const program = await findRestic();
   const args = [...(await listTimeoutFlags(program)), ...launch.args];
   // No HTTP timeouts: a large request may take long, and the caller has its own deadline.
@@ -59,7 +59,7 @@ export async function findRestic(): Promise<string> {
 
 async function launchJailed(
   program: string,
-  { args, password, serve, workDirectory, mounter }: Launch,
+  { args, password, serve, workDirectory, mounter }: ResticLaunchOptions,
   server: Server,
   stack: AsyncDisposableStack,
 ): Promise<ResticProcess> {
@@ -80,7 +80,7 @@ async function launchJailed(
   // restic has read the password file by the time it connects. The file is removed then, in case this process is killed later.
   server.once('connection', () => void rm(passwordFile, { force: true }).catch(() => undefined));
   const words = [
-    ...describeJail(resticUser),
+    ...buildJailArgs(resticUser),
     ...[`--disk=${disk}`, `--etc=${etc}`, `--door=${jailPort}`, `--program=${program}`],
     ...(mounter === undefined ? [] : [`--show=${mounter.directory}`]),
     ...['--', 'env', 'TMPDIR=/disk', 'HOME=/disk', '/program', `--repo=rest:http://127.0.0.1:${jailPort}/`],
@@ -95,7 +95,7 @@ async function launchJailed(
 /** Other users can connect to the loopback port, so the URL has a secret, which only restic's environment holds. */
 async function launchAsUser(
   program: string,
-  { args, password, serve }: Launch,
+  { args, password, serve }: ResticLaunchOptions,
   server: Server,
 ): Promise<ResticProcess> {
   const prefix = `/${randomBytes(16).toString('hex')}`;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { collectChunks } from '../../base/collect-chunks.ts';
+import { triggerGcForChunk } from '../../base/trigger-gc-for-chunk.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { BackupStore, ByteRange, Chunks } from '../backup-store.ts';
 
@@ -114,7 +114,7 @@ async function hashAll(chunks: Chunks): Promise<string> {
 
 async function* collecting(chunks: Chunks): Chunks {
   for await (const chunk of chunks) {
-    collectChunks(chunk, 2);
+    triggerGcForChunk(chunk, 2);
     yield chunk;
   }
 }

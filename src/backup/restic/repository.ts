@@ -3,12 +3,12 @@ import { text } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import type { BackupStore, Chunks } from '../backup-store.ts';
 import type { BackupKey } from '../encryption.ts';
-import type { Launch } from './launch-restic.ts';
+import type { ResticLaunchOptions } from './launch-restic.ts';
 import { RepositoryFiles } from './repository-files.ts';
 import { MissingFileError, RestSession, type Access } from './rest-session.ts';
 import { ResticError, runRestic, type ResticCommand } from './run-restic.ts';
 
-export interface RepositoryPlace {
+export interface RepositoryLocation {
   readonly backupStore: BackupStore;
   readonly key: BackupKey | undefined;
   /** Where a member keeps restic's cache. */
@@ -16,7 +16,7 @@ export interface RepositoryPlace {
 }
 
 /** Each operation calls `onProgress` as data moves, and has no deadline of its own. */
-export interface Work {
+export interface ResticOperationOptions {
   readonly signal: AbortSignal;
   readonly onProgress?: (() => void) | undefined;
 }
@@ -51,22 +51,22 @@ export function isRepositoryName(name: string | undefined): name is string {
 /** A restic repository in a directory of the destination. Each file in it is a snapshot, tagged with the ID of its backup. */
 export class Repository {
   readonly files: RepositoryFiles;
-  readonly #place: RepositoryPlace;
+  readonly #place: RepositoryLocation;
 
-  constructor(place: RepositoryPlace, name: string) {
+  constructor(place: RepositoryLocation, name: string) {
     if (!namePattern.test(name)) throw new Error(`${JSON.stringify(name)} is not the name of a repository`);
     this.files = new RepositoryFiles(place.backupStore, name);
     this.#place = place;
   }
 
-  async create(work: Work): Promise<void> {
+  async create(work: ResticOperationOptions): Promise<void> {
     await this.#run('create', ['init', '--repository-version=2'], work);
   }
 
   async save(
     { file, ...tags }: SnapshotTags & { readonly file: string },
     input: Chunks,
-    work: Work,
+    work: ResticOperationOptions,
   ): Promise<Saved> {
     const args = [...listBackupArgs(tags), '--stdin', `--stdin-filename=${file}`];
     const { session, output } = this.#start('append', args, work, { input });
@@ -77,13 +77,13 @@ export class Repository {
   }
 
   /** Saves a directory, and reads only the files whose size or mtime differs in the parent. The output is the mounter's. */
-  saveMounted(tags: SnapshotTags, mounter: NonNullable<Launch['mounter']>, work: Work): Started {
+  saveMounted(tags: SnapshotTags, mounter: NonNullable<ResticLaunchOptions['mounter']>, work: ResticOperationOptions): Started {
     const args = [...listBackupArgs(tags), '--ignore-inode', `/${basename(mounter.directory)}`];
     return this.#start('append', args, work, { mounter });
   }
 
   /** Takes no lock, so that read-only access is enough. If a prune moves the data meanwhile, it reads again. */
-  async *read(snapshot: string, file: string, work: Work): Chunks {
+  async *read(snapshot: string, file: string, work: ResticOperationOptions): Chunks {
     let yieldedBytes = 0;
     for (let reads = 1; ; reads += 1) {
       const index = await this.files.list('index', work.signal);
@@ -105,7 +105,7 @@ export class Repository {
   /**
    * Checks the structure, and reads the given part of the data. Returns the damage, if any. Rejects if the check cannot run.
    */
-  async findDamage([part, parts]: readonly [number, number], work: Work): Promise<string | undefined> {
+  async findDamage([part, parts]: readonly [number, number], work: ResticOperationOptions): Promise<string | undefined> {
     if (!(await this.files.has({ type: 'config', name: 'config' }, work.signal)))
       return `${this.files.name}/config is missing`;
     try {
@@ -117,11 +117,11 @@ export class Repository {
     }
   }
 
-  async listSnapshots({ signal }: Work): Promise<ReadonlySet<string>> {
+  async listSnapshots({ signal }: ResticOperationOptions): Promise<ReadonlySet<string>> {
     return new Set((await this.files.list('snapshots', signal)).map(({ name }) => name));
   }
 
-  async requireSnapshots(ids: readonly string[], work: Work): Promise<void> {
+  async requireSnapshots(ids: readonly string[], work: ResticOperationOptions): Promise<void> {
     const present = await this.listSnapshots(work);
     const lost = ids.find((id) => !present.has(id));
     if (lost !== undefined)
@@ -131,7 +131,7 @@ export class Repository {
   /** Removes the snapshots of these backups and those in `also`, except those in `kept`. Their data remains until a prune. */
   async forget(
     backups: readonly string[],
-    work: Work,
+    work: ResticOperationOptions,
     { also = [], kept = [] }: Partial<Record<'also' | 'kept', readonly string[]>> = {},
   ): Promise<void> {
     if (backups.length === 0) return;
@@ -147,21 +147,21 @@ export class Repository {
       await this.#run('prune', ['forget', '--quiet', '--', ...ids.slice(start, start + forgetAtOnce)], work);
   }
 
-  async prune(work: Work): Promise<void> {
+  async prune(work: ResticOperationOptions): Promise<void> {
     // Repacking writes before it frees, so it must fit in the free space. Wholly unused packs are removed anyway.
     const freeBytes = (await this.#place.backupStore.measureFreeBytes?.()) ?? Infinity;
     const limit = freeBytes === Infinity ? [] : [`--max-repack-size=${Math.floor(freeBytes / 2)}`];
     await this.#run('prune', ['prune', '--quiet', ...limit], work);
   }
 
-  #run(access: Access, args: readonly string[], work: Work): Promise<string> {
+  #run(access: Access, args: readonly string[], work: ResticOperationOptions): Promise<string> {
     return text(this.#start(access, args, work).output);
   }
 
   #start(
     access: Access,
     words: readonly string[],
-    { signal, onProgress = () => undefined }: Work,
+    { signal, onProgress = () => undefined }: ResticOperationOptions,
     source: Pick<ResticCommand, 'input' | 'mounter'> = {},
   ): Started {
     const { key, workDirectory } = this.#place;

@@ -2,15 +2,15 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { orAborted } from '../../base/or-aborted.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Chunks } from '../backup-store.ts';
-import { canJail, describeJail, resticUser, spawnJailed } from '../jail.ts';
-import { launchRestic, type Launch, type ResticProcess } from './launch-restic.ts';
+import { canJail, buildJailArgs, resticUser, spawnJailed } from '../jail.ts';
+import { launchRestic, type ResticLaunchOptions, type ResticProcess } from './launch-restic.ts';
 import type { RepositoryFiles } from './repository-files.ts';
 import type { RestSession } from './rest-session.ts';
 
-export interface ResticCommand extends Omit<Launch, 'serve'> {
+export interface ResticCommand extends Omit<ResticLaunchOptions, 'serve'> {
   readonly files: RepositoryFiles;
   readonly session: RestSession;
   readonly input?: Chunks | undefined;
@@ -102,7 +102,7 @@ async function describeEnd(child: ResticProcess): Promise<Error | undefined> {
   if (child.exitCode === 0) return undefined;
   if (child.exitCode === null) return new Error(`restic was killed by ${child.signalCode ?? ''}`);
   // Go's stack trace follows some messages.
-  const message = briefLine(text.replace(/^(github\.com\/|main\.)[\s\S]*/m, ''), 500);
+  const message = sanitizeAndTruncateLine(text.replace(/^(github\.com\/|main\.)[\s\S]*/m, ''), 500);
   return new ResticError(`restic failed: ${message || `exit code ${child.exitCode}`}`);
 }
 
@@ -113,7 +113,7 @@ async function describeEnd(child: ResticProcess): Promise<Error | undefined> {
 async function repairCache(workDirectory: string, signal: AbortSignal): Promise<void> {
   if (!(await canJail())) return;
   // Run the check inside the jail: its user controls the cache directory, so root must not walk it.
-  const jail = [...describeJail(resticUser), `--disk=${join(workDirectory, 'cache')}`];
+  const jail = [...buildJailArgs(resticUser), `--disk=${join(workDirectory, 'cache')}`];
   const child = spawnJailed([...jail, '--', 'sh', '-c', script], {
     stdio: 'ignore',
     timeout: repairMs,

@@ -1,19 +1,19 @@
-import type { BackupItem, BackupLabel, StoredFile } from '../backup-index.ts';
+import type { BackupItem, BackupHeader, StoredFile } from '../backup-index.ts';
 import type { Chunks } from '../backup-store.ts';
-import { measure } from '../measure.ts';
+import { measureDigestAndSize } from '../measure.ts';
 import type { Repository } from './repository.ts';
 
 export type SavedContent = Pick<BackupItem, 'metadataBytes'> & StoredFile;
 
-export interface Saving {
-  readonly label: Pick<BackupLabel, 'id' | 'schedule'>;
+export interface SaveContentRequest {
+  readonly label: Pick<BackupHeader, 'id' | 'schedule'>;
   readonly file: string;
   readonly chunks: Chunks;
   /** The length of the content's header, which is stored in the backup's index instead of in restic. */
   readonly headBytes?: number | undefined;
 }
 
-export interface Transfer {
+export interface SaveProgressOptions {
   readonly signal: AbortSignal;
   /** Called whenever data moves, with the bytes read so far and in all, if they are known. */
   readonly onProgress: (sizeBytes?: number, totalBytes?: number) => void;
@@ -24,10 +24,10 @@ export const maxHeadBytes = 32 * 1024;
 
 export async function saveContent(
   repository: Repository,
-  { label, file, chunks, headBytes = 0 }: Saving,
-  transfer: Transfer,
+  { label, file, chunks, headBytes = 0 }: SaveContentRequest,
+  transfer: SaveProgressOptions,
 ): Promise<StoredFile> {
-  const measured = measure(chunks, transfer.onProgress);
+  const measured = measureDigestAndSize(chunks, transfer.onProgress);
   const head: Uint8Array[] = [];
   async function* skipHead(): Chunks {
     let leftBytes = headBytes > maxHeadBytes ? 0 : headBytes;

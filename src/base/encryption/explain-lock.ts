@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { RunProgram } from '../lxcfs.ts';
 import { OperatorError } from '../operator-error.ts';
-import { isAtOrBelow, readMounts, unescapeWord } from '../read-mounts.ts';
+import { isAtOrBelow, readMounts, unescapeMountField } from '../read-mounts.ts';
 import { createLocalRunner } from '../run-local-program.ts';
 import { readEncryption } from './read-encryption.ts';
 
@@ -113,6 +113,6 @@ async function readTable(file: string): Promise<readonly (readonly string[])[]> 
   return (await readFile(file, 'utf8').catch(() => ''))
     .split('\n')
     .filter((line) => /^\s*[^\s#]/.test(line))
-    .map((line) => line.trim().split(/\s+/).map(unescapeWord))
+    .map((line) => line.trim().split(/\s+/).map(unescapeMountField))
     .filter((fields) => fields.length > 1);
 }

@@ -1,7 +1,7 @@
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { RunProgram } from '../lxcfs.ts';
-import { findMount, unescapeWord } from '../read-mounts.ts';
+import { findMount, unescapeMountField } from '../read-mounts.ts';
 
 /** Unknown: the data is on another host, or on something that cannot be inspected. */
 export type Encryption = 'Encrypted' | 'Plain' | 'Unknown';
@@ -36,7 +36,7 @@ export async function readEncryption(
 export async function listSwap(): Promise<readonly string[]> {
   const [, ...lines] = (await readOptional('/proc/swaps')).split('\n');
   const places = lines.map(async (line) => {
-    const place = unescapeWord(line.replace(/\s.*/, ''));
+    const place = unescapeMountField(line.replace(/\s.*/, ''));
     return place.startsWith('/dev/zram') ? readOptional(`/sys/block/${basename(place)}/backing_dev`) : place;
   });
   return (await Promise.all(places)).filter((place) => place.startsWith('/'));

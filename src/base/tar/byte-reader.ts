@@ -10,7 +10,7 @@ export interface ByteReader {
   exactly(count: number): Promise<Buffer>;
 }
 
-export function cutOff(): Error {
+export function truncatedArchiveError(): Error {
   return new MalformedArchive('it is truncated');
 }
 
@@ -37,7 +37,7 @@ export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
     peek,
     some: async (max) => ((await peek(1)).length === 0 ? undefined : take(max)),
     async exactly(count) {
-      if ((await peek(count)).length < count) throw cutOff();
+      if ((await peek(count)).length < count) throw truncatedArchiveError();
       return take(count);
     },
   };

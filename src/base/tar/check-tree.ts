@@ -1,4 +1,4 @@
-import { showName, type Entry } from './entry.ts';
+import { printableEntryName, type Entry } from './entry.ts';
 
 /** The limit for all names of one tree, which are held in memory. */
 const maxNameBytes = 1024 ** 3;
@@ -21,15 +21,15 @@ export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type
     const known = isDirectory.get(name);
     if (known === true && type === 'directory') return;
     if (name === '') throw new Error('its root is not a directory');
-    if (known !== undefined) throw new Error(`it has ${showName(name)} twice`);
+    if (known !== undefined) throw new Error(`it has ${printableEntryName(name)} twice`);
     if (type === 'link' && isDirectory.get(target) !== false)
       throw new Error(
-        `${showName(name)} is a hard link to ${showName(target)}, which is not an earlier file in the archive`,
+        `${printableEntryName(name)} is a hard link to ${printableEntryName(target)}, which is not an earlier file in the archive`,
       );
     let parent = parentOf(name);
     for (; !isDirectory.has(parent); parent = parentOf(parent)) remember(parent, true);
     if (isDirectory.get(parent) === false)
-      throw new Error(`${showName(name)} is below ${showName(parent)}, which is not a directory`);
+      throw new Error(`${printableEntryName(name)} is below ${printableEntryName(parent)}, which is not a directory`);
     remember(name, type === 'directory');
   };
 }

@@ -27,10 +27,10 @@ export interface Entry {
   /** The file's size, including the holes of a sparse file. */
   readonly sizeBytes: number;
   /** The extents, in order, with zeros between them. Readable until the next entry is requested. */
-  readonly content: AsyncIterable<Piece> | Iterable<Piece>;
+  readonly content: AsyncIterable<ContentChunk> | Iterable<ContentChunk>;
 }
 
-export interface Piece {
+export interface ContentChunk {
   readonly at: number;
   readonly bytes: Buffer;
 }
@@ -42,17 +42,17 @@ export function describeFile(name: string, sizeBytes: number, content: Entry['co
 }
 
 /** Returns the name without control characters, so that it is safe to print to a terminal. */
-export function showName(name: string): string {
-  return showText(Buffer.from(name.slice(0, 200), 'latin1').toString());
+export function printableEntryName(name: string): string {
+  return printableText(Buffer.from(name.slice(0, 200), 'latin1').toString());
 }
 
-export function showText(text: string): string {
+export function printableText(text: string): string {
   return text.replaceAll(/\p{C}/gu, '?');
 }
 
 /** Reads a small metadata file as text. */
 export async function readText({ name, sizeBytes, content }: Entry, maxBytes: number): Promise<string> {
-  if (sizeBytes > maxBytes) throw new Error(`${showName(name)} has more than ${maxBytes} bytes`);
+  if (sizeBytes > maxBytes) throw new Error(`${printableEntryName(name)} has more than ${maxBytes} bytes`);
   const whole = Buffer.alloc(sizeBytes);
   for await (const { at, bytes } of content) bytes.copy(whole, at);
   return whole.toString();

@@ -69,7 +69,7 @@ export function readTarHeader(header: Buffer): Pick<HeaderFields, 'name' | 'size
   if (header.every((byte) => byte === 0)) return undefined;
   if (!isTarHeader(header)) throw new Error('it is not a tar archive, or it is damaged');
   const sizeBytes = readSize(header);
-  if (sizeBytes < 0) throw damaged('an entry has no size');
+  if (sizeBytes < 0) throw malformedArchiveError('an entry has no size');
   return { name: readString(header, 0, 100), sizeBytes };
 }
 
@@ -99,14 +99,14 @@ export function readNumber(header: Buffer, at: number, length: number): number {
     return Number(header.readUInt8(at) === 0xff ? last : BigInt.asUintN(52, last));
   }
   const digits = readString(header, at, length).trim();
-  if (!/^[0-7]*$/.test(digits)) throw damaged('a header has an invalid number');
+  if (!/^[0-7]*$/.test(digits)) throw malformedArchiveError('a header has an invalid number');
   return Number.parseInt(digits || '0', 8);
 }
 
 /** The archive's content is invalid, as opposed to a failure of the stream that delivers it. */
 export class MalformedArchive extends Error {}
 
-export function damaged(why: string): Error {
+export function malformedArchiveError(why: string): Error {
   return new MalformedArchive(`it is damaged: ${why}`);
 }
 

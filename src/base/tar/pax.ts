@@ -1,6 +1,6 @@
 import type { ByteReader } from './byte-reader.ts';
 import {
-  damaged,
+  malformedArchiveError,
   formatTarEntry,
   isTarHeader,
   paddedBytes,
@@ -25,7 +25,7 @@ export async function readExtensions(reader: ByteReader, maxBytes: number) {
     if (!/[xgLKV]/.test(type) || !isTarHeader(header)) return { blocks, records };
     const sizeBytes = readSize(header);
     readBytes += tarBlockBytes + sizeBytes;
-    if (sizeBytes < 0 || readBytes > maxBytes) throw damaged('the headers of an entry are too long');
+    if (sizeBytes < 0 || readBytes > maxBytes) throw malformedArchiveError('the headers of an entry are too long');
     const block = await reader.exactly(tarBlockBytes + paddedBytes(sizeBytes));
     const body = block.subarray(tarBlockBytes, tarBlockBytes + sizeBytes);
     const key = longNameKeys[type];
@@ -44,7 +44,7 @@ export function parseRecords(text: string): readonly PaxRecord[] {
     const record = text.slice(at + digits.length + 1, end - 1);
     const equals = record.indexOf('=');
     if (digits === '' || end <= at || text[end - 1] !== '\n' || equals < 1)
-      throw damaged('an extended header is truncated');
+      throw malformedArchiveError('an extended header is truncated');
     records.push([record.slice(0, equals), record.slice(equals + 1)]);
     at = end;
   }
@@ -52,7 +52,7 @@ export function parseRecords(text: string): readonly PaxRecord[] {
 }
 
 export function readCount(digits: string): number {
-  if (!/^\d{1,15}$/.test(digits)) throw damaged('a header has an invalid number');
+  if (!/^\d{1,15}$/.test(digits)) throw malformedArchiveError('a header has an invalid number');
   return Number(digits);
 }
 

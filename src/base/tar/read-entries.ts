@@ -1,7 +1,7 @@
-import { cutOff, isZero, readSome, type ByteReader } from './byte-reader.ts';
-import { entryTypes, showName, type Entry, type Piece } from './entry.ts';
+import { truncatedArchiveError, isZero, readSome, type ByteReader } from './byte-reader.ts';
+import { entryTypes, printableEntryName, type Entry, type ContentChunk } from './entry.ts';
 import {
-  damaged,
+  malformedArchiveError,
   isTarHeader,
   paddedBytes,
   readNumber,
@@ -28,14 +28,14 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     const records = new Map((await readExtensions(reader, maxHeaderBytes)).records);
     const header = await reader.exactly(tarBlockBytes);
     if (isZero(header)) break;
-    if (!isTarHeader(header)) throw damaged('a header has the wrong checksum');
+    if (!isTarHeader(header)) throw malformedArchiveError('a header has the wrong checksum');
     const said = describe(header, records, longestName);
     const size = records.get('size');
     const declared = size === undefined ? readSize(header) : readCount(size);
     const storedBytes = said.type === 'file' ? declared : 0;
     const { sizeBytes, extents } = await readLayout(reader, header, records, storedBytes);
     if (!(sizeBytes >= 0 && sizeBytes <= maxFileBytes))
-      throw new Error(`${showName(said.name)} claims to have ${sizeBytes} bytes`);
+      throw new Error(`${printableEntryName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);
     // The content iterator has no `return` method, so a caller's `break` leaves it open for the loop below to drain.
     yield { ...said, sizeBytes, content: { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) } };
@@ -43,14 +43,14 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
   }
   for await (const rest of readSome(reader))
-    if (!isZero(rest)) throw damaged('it has data after its end marker');
+    if (!isZero(rest)) throw malformedArchiveError('it has data after its end marker');
 }
 
-async function* readPieces(reader: ByteReader, extents: readonly Extent[]): AsyncGenerator<Piece> {
+async function* readPieces(reader: ByteReader, extents: readonly Extent[]): AsyncGenerator<ContentChunk> {
   for (const { at, lengthBytes } of extents) {
     for (let done = 0; done < lengthBytes;) {
       const bytes = await reader.some(lengthBytes - done);
-      if (bytes === undefined) throw cutOff();
+      if (bytes === undefined) throw truncatedArchiveError();
       yield { at: at + done, bytes };
       done += bytes.length;
     }
@@ -67,12 +67,12 @@ function describe(
     longestName,
   );
   const type = types.get(readType(header));
-  if (type === undefined) throw new Error(`${showName(name)} has an unsupported file type`);
+  if (type === undefined) throw new Error(`${printableEntryName(name)} has an unsupported file type`);
   const target = records.get('linkpath') ?? readString(header, 157, 100);
   const mtime = records.get('mtime') ?? String(readNumber(header, 136, 12));
   const readId = (key: string, at: number): number =>
     readCount(records.get(key) ?? String(readNumber(header, at, 8)));
-  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime)) throw damaged(`${showName(name)} has an invalid time`);
+  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime)) throw malformedArchiveError(`${printableEntryName(name)} has an invalid time`);
   return {
     name,
     type,
@@ -93,9 +93,9 @@ function readName(header: Buffer): string {
 }
 
 export function cleanName(name: string, longestName = longestPath): string {
-  if (name.length > longestName) throw new Error(`the name ${showName(name)}… is too long`);
+  if (name.length > longestName) throw new Error(`the name ${printableEntryName(name)}… is too long`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..') || name.includes('\0'))
-    throw new Error(`the path ${showName(name)} points outside the archive`);
+    throw new Error(`the path ${printableEntryName(name)} points outside the archive`);
   return parts.join('/');
 }

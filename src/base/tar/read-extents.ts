@@ -1,5 +1,5 @@
 import type { ByteReader } from './byte-reader.ts';
-import { damaged, readNumber, readType, tarBlockBytes } from './header.ts';
+import { malformedArchiveError, readNumber, readType, tarBlockBytes } from './header.ts';
 import { readCount } from './pax.ts';
 
 /** A part of a file that is not a hole. */
@@ -37,11 +37,11 @@ function check(sizeBytes: number, extents: readonly Extent[], storedBytes: numbe
   let end = 0;
   let sum = 0;
   for (const { at, lengthBytes } of extents) {
-    if (at < end || lengthBytes < 0) throw damaged('the parts of a sparse file overlap');
+    if (at < end || lengthBytes < 0) throw malformedArchiveError('the parts of a sparse file overlap');
     end = at + lengthBytes;
     sum += lengthBytes;
   }
-  if (end > sizeBytes || sum !== storedBytes) throw damaged('the parts of a sparse file do not add up');
+  if (end > sizeBytes || sum !== storedBytes) throw malformedArchiveError('the parts of a sparse file do not add up');
   return { sizeBytes, extents };
 }
 
@@ -63,7 +63,7 @@ async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Exten
   let mapBytes = 0;
   while (numbers.length < 1 + 2 * (numbers[0] ?? 0)) {
     if ((numbers[0] ?? 0) > maxExtents) throw new Error(`a sparse file has more than ${maxExtents} parts`);
-    if (rest.length > 20) throw damaged('the map of a sparse file is truncated');
+    if (rest.length > 20) throw malformedArchiveError('the map of a sparse file is truncated');
     const lines = (rest + (await reader.exactly(tarBlockBytes)).toString('latin1')).split('\n');
     mapBytes += tarBlockBytes;
     rest = lines.pop() ?? '';

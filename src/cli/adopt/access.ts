@@ -5,7 +5,7 @@ import path from 'node:path';
 import { fingerprintOfPem, listFingerprints } from '../../api/access/trusted-certificate.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { identities } from '../../api/generated/resources.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { addTrustedClient } from '../../runtime/trusted-clients.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from './open-adoption.ts';
@@ -22,7 +22,7 @@ interface OldCertificate {
 }
 
 /** Idempotent: a certificate that is already trusted keeps its permissions in Muster. */
-export function takeClients(connection: ClusterConnection, flags: AdoptFlags): Promise<void> {
+export function adoptTrustedClients(connection: ClusterConnection, flags: AdoptFlags): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
     const { api, clusterApi, signal } = adoption;
     const all = await api.get<readonly OldCertificate[]>('/certificates?recursion=1', signal);
@@ -30,7 +30,7 @@ export function takeClients(connection: ClusterConnection, flags: AdoptFlags): P
     for (const old of all.filter(({ type }) => type !== 'server')) {
       const isKnown = known.includes(fingerprintOfPem(old.certificate));
       console.error(
-        plainLine(`${old.name}: ${isKnown ? 'already trusted' : await takeClient(adoption, old)}`),
+        sanitizeLine(`${old.name}: ${isKnown ? 'already trusted' : await takeClient(adoption, old)}`),
       );
     }
     await changeCluster(adoption, { lxdAPI: { https: true } }, undefined);
@@ -61,7 +61,7 @@ async function takeClient(adoption: Adoption, old: OldCertificate): Promise<stri
   return `trusted as Identity ${metadata.name}, ${rights}`;
 }
 
-export async function takeSocket(
+export async function takeOverLxdSocket(
   directory: string,
   { to, undo = false }: { readonly to: string; readonly undo?: boolean },
 ): Promise<void> {

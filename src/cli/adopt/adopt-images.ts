@@ -6,7 +6,7 @@ import { readRange, type Range } from '../../base/nameless-file.ts';
 import { download } from './download.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Plan } from './plan.ts';
-import { nameTaken } from './put-shared.ts';
+import { nameTakenError } from './create-missing-shared-objects.ts';
 
 // The size limit for an image's metadata, which is a description and a few templates.
 const maxHeadBytes = 16 * 1024 * 1024;
@@ -17,7 +17,7 @@ export async function adoptImage(adoption: Adoption, planned: Plan['images'][num
   const { name, namespace = '' } = object.metadata;
   const digest = `sha256:${original.fingerprint}`;
   const stored = await clusterApi.get(images, object.metadata, signal);
-  if (stored !== undefined && stored.spec.digest !== digest) throw nameTaken(planned);
+  if (stored !== undefined && stored.spec.digest !== digest) throw nameTakenError(planned);
   if (stored?.status?.digest !== undefined) return;
   // A killed run left this Image waiting for its content.
   if (stored !== undefined) await clusterApi.delete(images, object.metadata, {}, signal);

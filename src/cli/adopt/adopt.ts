@@ -1,26 +1,26 @@
 import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { adoptImage } from './adopt-images.ts';
 import { chooseGroups, listDisks, describeGroup, type Group } from './choose-groups.ts';
 import { findAddress } from './find-daemon.ts';
 import { findObstacle } from './find-obstacle.ts';
-import { formatPlan, listLeft } from './format-plan.ts';
+import { formatPlan, listUnadoptedSettings } from './format-plan.ts';
 import { revertAdoption } from './revert-adoption.ts';
 import { returnBridge, handOverBridge } from './hand-over-bridge.ts';
-import { readKept } from './kept-config.ts';
+import { readSavedSourceConfig } from './kept-config.ts';
 import { LxdApi } from './lxd-api.ts';
-import { isOurs, stageOf, type Stage } from './marks.ts';
-import { createNames, parseMapFlags } from './names.ts';
-import { findAdopted, requireNameFree, setStage, requireNoAdoptedCopy } from './new-side.ts';
-import { keepServerId } from './old-side.ts';
+import { isTakenOverStage, stageOf, type Stage } from './marks.ts';
+import { createNameMapper, parseMapFlags } from './names.ts';
+import { findAdoptedObject, requireNameFree, setStage, requireNoAdoptedCopy } from './new-side.ts';
+import { storeServerId } from './old-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from './open-adoption.ts';
-import { planAdoption, withNeeds } from './plan-adoption.ts';
+import { planAdoption, withDependencies } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
-import type { Disk, Planned } from './plan.ts';
-import { admitToBridges, adoptProxy, joinGroups, putShared } from './put-shared.ts';
+import type { Disk, PlannedAdoptionObject } from './plan.ts';
+import { grantBridgesToNamespace, adoptProxy, joinGroups, createMissingSharedObjects } from './create-missing-shared-objects.ts';
 import { readInventory } from './read-inventory.ts';
-import { findUnadopted, takeGroup, type TakeFlags } from './take-group.ts';
+import { findUnadoptedDisks, adoptGroup, type TakeFlags } from './adopt-group.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { HostGrant } from '../../api/instance/host-access.ts';
@@ -42,11 +42,11 @@ export async function showPlan(flags: AdoptFlags): Promise<void> {
   const address = await findAddress(flags);
   const inventory = await readInventory(new LxdApi(address), AbortSignal.timeout(readMs));
   const borrowsBridges = 'socket' in address;
-  const nameOf = createNames(inventory, parseMapFlags(flags.map), borrowsBridges);
+  const nameOf = createNameMapper(inventory, parseMapFlags(flags.map), borrowsBridges);
   process.stdout.write(formatPlan(planAdoption({ inventory, nameOf, borrowsBridges })));
 }
 
-export function take(
+export function runAdoption(
   connection: ClusterConnection,
   names: readonly string[],
   flags: ChoiceFlags & LossFlags & Omit<TakeFlags, 'member'> & { readonly target?: string },
@@ -56,7 +56,7 @@ export function take(
     const member = await chooseMember(adoption, flags.target);
     const groups = await keepUntaken(adoption, choose(adoption, names, flags));
     const disks = groups.flatMap(listDisks);
-    const needed = withNeeds([
+    const needed = withDependencies([
       ...(flags.all === true ? plan.shared : []),
       ...disks.flatMap(({ needs }) => needs),
     ]);
@@ -64,9 +64,9 @@ export function take(
     requireGranted([...groups.flatMap(planGrants), ...planNetworkAccess(needed)], flags);
     // With --all, a group that cannot be adopted does not block the others.
     if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
-    await keepServerId(adoption);
+    await storeServerId(adoption);
     await addHostGrants(adoption, planNetworkAccess(needed));
-    await putShared(adoption, needed);
+    await createMissingSharedObjects(adoption, needed);
     if (flags.all === true) {
       await joinGroups(adoption);
       await adoptProxy(adoption);
@@ -75,8 +75,8 @@ export function take(
       ...groups.map((group) => async () => {
         await requireTakeable(adoption, group);
         await addHostGrants(adoption, planGrants(group));
-        for (const instance of group.instances) await admitToBridges(adoption, instance);
-        await takeGroup(adoption, group, { ...flags, member });
+        for (const instance of group.instances) await grantBridgesToNamespace(adoption, instance);
+        await adoptGroup(adoption, group, { ...flags, member });
       }),
       ...(flags.all === true ? plan.images : []).map((image) => () => adoptImage(adoption, image)),
     ]);
@@ -85,7 +85,7 @@ export function take(
   });
 }
 
-export function undo(
+export function undoAdoption(
   connection: ClusterConnection,
   names: readonly string[],
   flags: ChoiceFlags,
@@ -97,7 +97,7 @@ export function undo(
         const stages = await readStages(adoption, listDisks(group));
         if (stages.includes('confirmed'))
           throw new UsageError(`${describeGroup(group)}: already confirmed, so it cannot be undone`);
-        const isParked = group.instances.some(({ original }) => readKept(original) !== undefined);
+        const isParked = group.instances.some(({ original }) => readSavedSourceConfig(original) !== undefined);
         if (!isParked && !stages.includes('taken')) {
           if (flags.all !== true)
             console.error(`${describeGroup(group)}: not adopted; there is nothing to undo`);
@@ -114,7 +114,7 @@ export function undo(
   );
 }
 
-export function confirm(
+export function confirmAdoption(
   connection: ClusterConnection,
   names: readonly string[],
   flags: ChoiceFlags,
@@ -123,7 +123,7 @@ export function confirm(
     doEach(
       adoption,
       choose(adoption, names, flags).map((group) => async () => {
-        if (!(await readStages(adoption, listDisks(group))).every(isOurs)) {
+        if (!(await readStages(adoption, listDisks(group))).every(isTakenOverStage)) {
           if (flags.all === true) return;
           throw new UsageError(`${describeGroup(group)}: not adopted; run "muster adopt take" first`);
         }
@@ -140,7 +140,7 @@ export function confirm(
   );
 }
 
-export function takeNetwork(
+export function adoptNetwork(
   connection: ClusterConnection,
   name: string,
   flags: AdoptFlags & LossFlags & { readonly undo?: boolean },
@@ -154,11 +154,11 @@ export function takeNetwork(
       );
     if (flags.undo !== true) {
       const grants = planNetworkAccess([bridge.own]);
-      requireAccepted(withNeeds([bridge.own]), flags);
+      requireAccepted(withDependencies([bridge.own]), flags);
       requireGranted(grants, flags);
       await addHostGrants(adoption, grants);
     }
-    await keepServerId(adoption);
+    await storeServerId(adoption);
     await (flags.undo === true ? returnBridge : handOverBridge)(adoption, bridge);
     console.error(
       `the instances of ${name} are on network ${(flags.undo === true ? bridge.borrowed : bridge.own).object.metadata.name}`,
@@ -195,13 +195,13 @@ async function readStages(
   adoption: Adoption,
   disks: readonly Disk[],
 ): Promise<readonly (Stage | undefined)[]> {
-  return Promise.all(disks.map(async (disk) => stageOf(await findAdopted(adoption, disk))));
+  return Promise.all(disks.map(async (disk) => stageOf(await findAdoptedObject(adoption, disk))));
 }
 
 async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promise<readonly Group[]> {
   const untaken = [];
   for (const group of groups) {
-    if (listDisks(await findUnadopted(adoption, group)).length === 0)
+    if (listDisks(await findUnadoptedDisks(adoption, group)).length === 0)
       console.error(`${describeGroup(group)}: already adopted`);
     else if (await wasDeleted(adoption, group))
       console.error(
@@ -217,14 +217,14 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
  * blocked original without an adopted instance proves the deletion.
  */
 async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
-  const parked = instances.filter(({ original }) => readKept(original) !== undefined);
+  const parked = instances.filter(({ original }) => readSavedSourceConfig(original) !== undefined);
   for (const instance of parked) await requireNoAdoptedCopy(adoption, instance);
   return (await readStages(adoption, parked)).includes(undefined);
 }
 
 async function requireTakeable(adoption: Adoption, group: Group): Promise<void> {
   const obstacle = findObstacle(adoption, group);
-  if (obstacle !== undefined) throw new UsageError(plainLine(obstacle));
+  if (obstacle !== undefined) throw new UsageError(sanitizeLine(obstacle));
   for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
 }
 
@@ -235,7 +235,7 @@ function planGrants({ instances }: Group): readonly HostGrant[] {
 function requireGranted(grants: readonly HostGrant[], { grantHostAccess: isGranted }: LossFlags): void {
   if (grants.length === 0 || isGranted === true) return;
   console.error(
-    ['These use host resources:', ...grants.map((grant) => `  ${plainLine(JSON.stringify(grant))}`)].join(
+    ['These use host resources:', ...grants.map((grant) => `  ${sanitizeLine(JSON.stringify(grant))}`)].join(
       '\n',
     ),
   );
@@ -244,8 +244,8 @@ function requireGranted(grants: readonly HostGrant[], { grantHostAccess: isGrant
   );
 }
 
-function requireAccepted(planned: Iterable<Planned>, { acceptLosses }: LossFlags): void {
-  const lines = listLeft(planned).map((line) => `  ${plainLine(line)}`);
+function requireAccepted(planned: Iterable<PlannedAdoptionObject>, { acceptLosses }: LossFlags): void {
+  const lines = listUnadoptedSettings(planned).map((line) => `  ${sanitizeLine(line)}`);
   if (lines.length === 0) return;
   console.error(['Not adopted:', ...lines].join('\n'));
   if (acceptLosses !== true)
@@ -258,7 +258,7 @@ function requireOldBridges({ inventory }: Adoption, { instances }: Group): void 
     .flatMap(({ networks }) => networks)
     .find(
       (one) =>
-        readKept(one) !== undefined && nics.some(({ network, parent }) => (network ?? parent) === one.name),
+        readSavedSourceConfig(one) !== undefined && nics.some(({ network, parent }) => (network ?? parent) === one.name),
     );
   if (taken !== undefined)
     throw new UsageError(`it would have no network; run "muster adopt network ${taken.name} --undo" first`);

@@ -1,6 +1,6 @@
 import { isApplication } from '../../lxd/translate-instance.ts';
 import { describeDisk, type Group } from './choose-groups.ts';
-import { chooseCopyMethod } from './locate-original.ts';
+import { chooseCopyMethod } from './find-source-disk-path.ts';
 import type { Adoption } from './open-adoption.ts';
 import { listHostWideSysctls } from './plan-host-access.ts';
 import type { PlannedInstance, PlannedVolume } from './plan.ts';

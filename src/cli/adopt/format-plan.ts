@@ -1,14 +1,14 @@
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { formatOldName } from './names.ts';
-import { withNeeds } from './plan-adoption.ts';
+import { withDependencies } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
-import type { Plan, Planned } from './plan.ts';
+import type { Plan, PlannedAdoptionObject } from './plan.ts';
 
 /** Formats the plan. Items that need a decision come first, as comments. */
 export function formatPlan(plan: Plan): string {
   const all = [...plan.shared, ...plan.images, ...plan.volumes, ...plan.instances];
-  const later = [...withNeeds(plan.bridges.map(({ own }) => own))].filter((one) => !all.includes(one));
+  const later = [...withDependencies(plan.bridges.map(({ own }) => own))].filter((one) => !all.includes(one));
   const borrowed = new Set(plan.bridges.map((bridge) => bridge.borrowed));
   const renamed = [...all, ...later].filter(
     (one) => one.object.metadata.name !== one.old.name && !borrowed.has(one),
@@ -22,7 +22,7 @@ export function formatPlan(plan: Plan): string {
       'Renamed (override with --map KIND/OLD=NEW):',
       renamed.map(({ old, object }) => `${formatOldName(old)} -> ${object.metadata.name}`),
     ),
-    ...section('Not adopted:', [...listLeft([...all, ...later]), ...plan.others]),
+    ...section('Not adopted:', [...listUnadoptedSettings([...all, ...later]), ...plan.others]),
     ...section(
       'What --grant-host-access adds to spec.hostAccess of the Cluster:',
       grants.map((grant) => JSON.stringify(grant)),
@@ -40,12 +40,12 @@ export function formatPlan(plan: Plan): string {
   return [head.join(''), ...documents].join('---\n');
 }
 
-export function listLeft(planned: Iterable<Planned>): readonly string[] {
+export function listUnadoptedSettings(planned: Iterable<PlannedAdoptionObject>): readonly string[] {
   return [
     ...new Set([...planned].flatMap(({ old, left }) => left.map((what) => `${formatOldName(old)}: ${what}`))),
   ];
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : [`# ${title}\n`, ...lines.map((line) => `#   ${plainLine(line)}\n`)];
+  return lines.length === 0 ? [] : [`# ${title}\n`, ...lines.map((line) => `#   ${sanitizeLine(line)}\n`)];
 }

@@ -3,18 +3,18 @@ import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { instances, networks, profiles } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { LxdNetwork, Values } from '../../lxd/lxd-objects.ts';
+import type { LxdNetwork, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
-import { configAsItWas, keepAndChange, readKept } from './kept-config.ts';
+import { configBeforeAdoption, buildReversibleConfigChange, readSavedSourceConfig } from './kept-config.ts';
 import { sourceLabel } from './marks.ts';
 import { waitUntilRunning } from './new-side.ts';
 import { isStopped } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
-import { withNeeds } from './plan-adoption.ts';
+import { withDependencies } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
-import { putShared } from './put-shared.ts';
+import { createMissingSharedObjects } from './create-missing-shared-objects.ts';
 import { waitAtMost } from '../shared/wait-at-most.ts';
 import { pausedAnnotation } from '../../api/instance/adoption.ts';
 
@@ -28,7 +28,7 @@ export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge):
     throw new UsageError(
       `${bridge.name} is a fan network, whose subnets cannot be adopted; create a new network and attach the NICs to it`,
     );
-  await putShared(adoption, withNeeds(bridge.own.needs));
+  await createMissingSharedObjects(adoption, withDependencies(bridge.own.needs));
   try {
     await takeSubnet(adoption, bridge, old);
   } catch (error) {
@@ -55,9 +55,9 @@ async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNet
   );
   await writeBridge(adoption, old, {
     ...old.config,
-    ...keepAndChange(old, { ...emptied, 'ipv4.address': 'none', 'ipv6.address': 'none' }),
+    ...buildReversibleConfigChange(old, { ...emptied, 'ipv4.address': 'none', 'ipv6.address': 'none' }),
   });
-  await putShared(adoption, [bridge.own]);
+  await createMissingSharedObjects(adoption, [bridge.own]);
   const made = await clusterApi.get(networks, { name: to }, signal);
   console.error('waiting until the members have seen that the subnet is free');
   if (made !== undefined)
@@ -77,7 +77,7 @@ export async function returnBridge(adoption: Adoption, bridge: PlannedBridge): P
     throw new UsageError(
       `network ${from} is also used by ${strangers.map(({ metadata }) => metadata.name).join(', ')}; move them to another network first`,
     );
-  await putShared(adoption, [bridge.borrowed]);
+  await createMissingSharedObjects(adoption, [bridge.borrowed]);
   await pauseUsers(adoption, from, false);
   await replug(adoption, from, to);
   await deleteIfUnused(adoption, from);
@@ -88,7 +88,7 @@ export async function returnBridge(adoption: Adoption, bridge: PlannedBridge): P
       waitUntilGone(bounded, left),
     );
   const old = await readBridge(adoption, bridge);
-  if (readKept(old) !== undefined) await writeBridge(adoption, old, configAsItWas(old));
+  if (readSavedSourceConfig(old) !== undefined) await writeBridge(adoption, old, configBeforeAdoption(old));
   await resumeUsers(adoption);
 }
 
@@ -113,7 +113,7 @@ function readBridge({ api, signal }: Adoption, { name }: PlannedBridge): Promise
 function writeBridge(
   { api, inventory, signal }: Adoption,
   { name, description }: LxdNetwork,
-  all: Values,
+  all: LxdConfigMap,
 ): Promise<void> {
   const config = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ''));
   console.error(`changing the addresses of ${name} in ${inventory.server.product}`);

@@ -3,8 +3,8 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { images, snapshots } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { releaseImage, stageDisk, uploadDisk } from '../../restore/apply/stage-disk.ts';
-import { listTouched, startJob } from '../../restore/restore-job.ts';
-import type { FittedSnapshot } from '../import/fit-snapshots.ts';
+import { listCreatedOrClaimedObjects, startJob } from '../../restore/restore-job.ts';
+import type { AdaptedSnapshot } from '../import/adapt-imported-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
@@ -14,7 +14,7 @@ import { waitAtMost } from '../shared/wait-at-most.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
-import { findAdopted, resourceOf } from './new-side.ts';
+import { findAdoptedObject, resourceOf } from './new-side.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
@@ -29,7 +29,7 @@ const present = '';
 export function importSnapshotsByExport(
   adoption: Adoption,
   disk: Disk,
-  missing: readonly FittedSnapshot[],
+  missing: readonly AdaptedSnapshot[],
 ): Promise<void> {
   return missing.length === 0 ? Promise.resolve() : bring(adoption, disk, missing);
 }
@@ -51,7 +51,7 @@ export async function importDiskByExport(adoption: Adoption, disk: Disk): Promis
   await clusterApi.delete(snapshots, named, {}, signal);
 }
 
-async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnapshot[]): Promise<void> {
+async function bring(adoption: Adoption, disk: Disk, wanted: readonly AdaptedSnapshot[]): Promise<void> {
   const { clusterApi, signal } = adoption;
   const connection = { ...adoption, namespace: disk.object.metadata.namespace ?? '' };
   await using exported = await fetchExport(
@@ -66,7 +66,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
   if (backup === undefined) throw new Error(`the export of ${describeDisk(disk)} is not a valid archive`);
   await using spool = await openSpool();
   const findDisk = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
-  const member = (await findAdopted(adoption, disk))?.status?.member;
+  const member = (await findAdoptedObject(adoption, disk))?.status?.member;
   const client = asClient(connection);
   for (const { was, name, expiresAt, description } of wanted) {
     const { described, read } = await findDisk(was);
@@ -84,7 +84,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
       );
     } finally {
       // Errors are ignored, because the Image expires anyway.
-      for (const image of await listTouched(job, images).catch(() => [])) await releaseImage(job, image);
+      for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => [])) await releaseImage(job, image);
     }
   }
 }

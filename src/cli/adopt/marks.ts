@@ -18,6 +18,6 @@ export function stageOf(object: KubernetesObject | undefined): Stage | undefined
   return object?.metadata.annotations?.[stageAnnotation] as Stage | undefined; // anything else matches no case
 }
 
-export function isOurs(stage: Stage | undefined): boolean {
+export function isTakenOverStage(stage: Stage | undefined): boolean {
   return stage === 'taken' || stage === 'confirmed';
 }

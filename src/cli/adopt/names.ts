@@ -11,7 +11,7 @@ export interface OldName {
   readonly project?: string | undefined;
 }
 
-export type NameOf = (old: OldName) => string;
+export type NameMapper = (old: OldName) => string;
 
 /** The form used by `--map` and by the annotation of adopted objects: `instance/web`, `instance/shop/web`. */
 export function formatOldName({ kind, name, project = defaultProject }: OldName): string {
@@ -49,11 +49,11 @@ export function nameOldVolume(
 }
 
 /** `chosen` holds the requested names, and those of earlier runs. */
-export function createNames(
+export function createNameMapper(
   inventory: Inventory,
   chosen: ReadonlyMap<string, string>,
   borrowsBridges: boolean,
-): NameOf {
+): NameMapper {
   const usual = new Map<string, string>();
   const add = (kind: NamedKind, olds: readonly (readonly [old: OldName, requested: string])[]): void => {
     const mapped = mapNames(

@@ -2,39 +2,39 @@ import { stat } from 'node:fs/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { classifyProgress, evaluateRunning } from '../../api/instance/instance-progress.ts';
+import { classifyProgress, evaluateStartStopProgress } from '../../api/instance/instance-progress.ts';
 import type { Resource } from '../../api/resource.ts';
 import { waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitForVolume } from '../volume/volume-access.ts';
-import { readKept } from './kept-config.ts';
-import { chooseCopyMethod, locateOriginal } from './locate-original.ts';
+import { readSavedSourceConfig } from './kept-config.ts';
+import { chooseCopyMethod, findSourceDiskPath } from './find-source-disk-path.ts';
 import { oldIdAnnotation, oldNameAnnotation, sourceLabel, stageAnnotation, type Stage } from './marks.ts';
 import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
-import { nameTaken } from './put-shared.ts';
+import { nameTakenError } from './create-missing-shared-objects.ts';
 import { waitAtMost } from '../shared/wait-at-most.ts';
 
-export type Adopted = Instance | StorageVolume;
+export type AdoptedObject = Instance | StorageVolume;
 
-export interface PlaceFlags {
+export interface PlacementFlags {
   readonly member: string;
   /** False with `--no-size`, which adopts disks without their size limits. */
   readonly size?: boolean;
 }
 
-export function resourceOf(disk: Disk): Resource<Adopted> {
+export function resourceOf(disk: Disk): Resource<AdoptedObject> {
   return disk.resource;
 }
 
 /** Returns the adopted object. Undefined if there is none, or if an unrelated object has its name. */
-export async function findAdopted(
+export async function findAdoptedObject(
   { clusterApi, signal }: Adoption,
   disk: Disk,
-): Promise<Adopted | undefined> {
+): Promise<AdoptedObject | undefined> {
   const stored = await clusterApi.get(resourceOf(disk), disk.object.metadata, signal);
-  const marksOf = ({ metadata: { labels, annotations } }: Adopted): string =>
+  const marksOf = ({ metadata: { labels, annotations } }: AdoptedObject): string =>
     JSON.stringify([labels?.[sourceLabel], annotations?.[oldNameAnnotation]]);
   const isSame =
     stored !== undefined &&
@@ -45,15 +45,15 @@ export async function findAdopted(
 
 export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<void> {
   const stored = await adoption.clusterApi.get(resourceOf(disk), disk.object.metadata, adoption.signal);
-  if (stored !== undefined && (await findAdopted(adoption, disk)) === undefined) throw nameTaken(disk);
+  if (stored !== undefined && (await findAdoptedObject(adoption, disk)) === undefined) throw nameTakenError(disk);
 }
 
 /** Builds the object to create: placed on its target member, and kept stopped by `spec.hold`. */
-export async function buildHeld(
+export async function buildObjectOnHold(
   adoption: Adoption,
   disk: Disk,
-  { member, size }: PlaceFlags,
-): Promise<Adopted> {
+  { member, size }: PlacementFlags,
+): Promise<AdoptedObject> {
   const cloudInit = isInstance(disk) ? await readCloudInitId(adoption, disk) : {};
   const annotations = {
     ...disk.object.metadata.annotations,
@@ -80,8 +80,8 @@ export async function buildHeld(
 }
 
 /** Removes the size from an object that an earlier run created with a limit that its pool cannot enforce. */
-export async function dropLimit(adoption: Adoption, disk: Disk, flags: PlaceFlags): Promise<Adopted> {
-  const { spec } = await buildHeld(adoption, disk, flags);
+export async function removeDiskSizeLimit(adoption: Adoption, disk: Disk, flags: PlacementFlags): Promise<AdoptedObject> {
+  const { spec } = await buildObjectOnHold(adoption, disk, flags);
   const sizes = 'pool' in spec ? { size: spec.size ?? null } : { devices: dropRootSize(spec.devices) };
   return adoption.clusterApi.mergePatch(
     resourceOf(disk),
@@ -112,7 +112,7 @@ async function findSize(
   if (!isBlock) return keepsLimit ? undefined : { size: undefined };
   if (here !== undefined && chooseCopyMethod(adoption, disk) === 'folders') {
     const { pid, directory } = here.daemon;
-    return { size: `${(await stat(`/proc/${pid}/root${directory}/${locateOriginal(disk)}/root.img`)).size}` };
+    return { size: `${(await stat(`/proc/${pid}/root${directory}/${findSourceDiskPath(disk)}/root.img`)).size}` };
   }
   const said = isInstance(disk)
     ? Object.values(disk.original.expanded_devices ?? {}).find(({ path }) => path === '/')
@@ -124,7 +124,7 @@ async function findSize(
 
 /** Throws if the original was adopted under another name and renamed since. It must not run beside its adopted copy. */
 export async function requireNoAdoptedCopy(adoption: Adoption, instance: PlannedInstance): Promise<void> {
-  if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
+  if (readSavedSourceConfig(instance.original) === undefined || (await findAdoptedObject(adoption, instance)) !== undefined)
     return;
   const { items } = await adoption.clusterApi.list(instances, {}, adoption.signal);
   const twin = items.find(({ metadata }) => metadata.annotations?.[oldIdAnnotation] === idOf(instance));
@@ -140,7 +140,7 @@ function idOf(disk: Disk): string {
 }
 
 /** Waits until the disk is created and nothing blocks a start. */
-export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
+export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: AdoptedObject): Promise<void> {
   if (isInstance(disk))
     await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // the plan built this object as an Instance
   else
@@ -154,15 +154,15 @@ export function setStage(
   disk: Disk,
   stage: Stage,
   spec: object = {},
-): Promise<Adopted> {
+): Promise<AdoptedObject> {
   const patch = { metadata: { annotations: { [stageAnnotation]: stage } }, spec };
   return clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, patch, {}, signal);
 }
 
-export async function waitUntilRunning(adoption: Adoption, object: Adopted, running: boolean): Promise<void> {
+export async function waitUntilRunning(adoption: Adoption, object: AdoptedObject, running: boolean): Promise<void> {
   const done = running ? 'runs' : 'is stopped';
   await waitForInstance(adoption, object as Instance, {
-    evaluate: (seen) => evaluateRunning(seen, running),
+    evaluate: (seen) => evaluateStartStopProgress(seen, running),
     done,
   }); // only instances run
 }

@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findAddress, findLocalDaemon, type LocalDaemon, type SourceFlags } from './find-daemon.ts';
 import { LxdApi } from './lxd-api.ts';
-import { createNames, formatOldName, parseMapFlags, type NameOf } from './names.ts';
+import { createNameMapper, formatOldName, parseMapFlags, type NameMapper } from './names.ts';
 import { planAdoption } from './plan-adoption.ts';
 import type { Plan } from './plan.ts';
 import { readInventory, type Inventory } from './read-inventory.ts';
@@ -21,7 +21,7 @@ export interface AdoptFlags extends SourceFlags {
 export interface Adoption extends ClusterConnection {
   readonly api: LxdApi;
   readonly inventory: Inventory;
-  readonly nameOf: NameOf;
+  readonly nameOf: NameMapper;
   readonly plan: Plan;
   /** The names given with `--map`. */
   readonly asked: ReadonlyMap<string, string>;
@@ -49,7 +49,7 @@ export async function withAdoption(
   const chosen = await recoverAdoptedNames(connection, inventory, asked);
   if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
-  const nameOf = createNames(inventory, chosen, borrowsBridges);
+  const nameOf = createNameMapper(inventory, chosen, borrowsBridges);
   const plan = planAdoption({ inventory, nameOf, borrowsBridges });
   const interrupted = new AbortController();
   for (const name of ['SIGHUP', 'SIGINT', 'SIGTERM'])

@@ -12,40 +12,40 @@ import { adoptionHold } from '../../api/instance/adoption.ts';
 import { defaultClusterGroup } from '../../api/names.ts';
 import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
 import { translateAcl } from '../../lxd/translate-acl.ts';
-import { describe } from '../../lxd/translate-config.ts';
-import type { Naming } from '../../lxd/translate-devices.ts';
+import { pickDescription } from '../../lxd/translate-config.ts';
+import type { NameMapper } from '../../lxd/translate-devices.ts';
 import { translateInstance, translateProfile, translateVolume } from '../../lxd/translate-instance.ts';
 import { translatePool } from '../../lxd/translate-pool.ts';
-import { configAsItWas } from './kept-config.ts';
+import { configBeforeAdoption } from './kept-config.ts';
 import { nameOldVolume } from './names.ts';
-import { findNetworkHome, planNetworks, type NetworkPlan } from './plan-networks.ts';
+import { findNetworkProject, planNetworks, type NetworkPlan } from './plan-networks.ts';
 import {
   planObject,
   type Plan,
-  type Planned,
+  type PlannedAdoptionObject,
   type PlannedInstance,
   type PlannedVolume,
-  type Planning,
+  type PlanningContext,
 } from './plan.ts';
 import { idKey, type OldProject } from './read-inventory.ts';
 
-interface AdoptionInputs extends Planning {
-  readonly pools: ReadonlyMap<string, Planned>;
+interface AdoptionInputs extends PlanningContext {
+  readonly pools: ReadonlyMap<string, PlannedAdoptionObject>;
   readonly networks: NetworkPlan;
 }
 
 /** The objects of a project that instances and profiles refer to. */
 interface Home extends AdoptionInputs {
   readonly project: OldProject;
-  readonly namespace: Planned;
+  readonly namespace: PlannedAdoptionObject;
   readonly volumes: readonly PlannedVolume[];
-  readonly acls: ReadonlyMap<string, Planned>;
+  readonly acls: ReadonlyMap<string, PlannedAdoptionObject>;
 }
 
 /** Plans the objects that the source would become. The plan does not depend on the cluster's contents. */
-export function planAdoption(planning: Planning): Plan {
+export function planAdoption(planning: PlanningContext): Plan {
   const { inventory, nameOf } = planning;
-  const pools = new Map<string, Planned>();
+  const pools = new Map<string, PlannedAdoptionObject>();
   for (const pool of inventory.pools) {
     const old = { kind: 'pool', name: pool.name } as const;
     const translated = translatePool(pool, nameOf(old), (name) => nameOf({ kind: 'member', name }));
@@ -58,11 +58,11 @@ export function planAdoption(planning: Planning): Plan {
   const groups = inventory.groups
     .filter(({ name }) => name !== defaultClusterGroup)
     .map((group) =>
-      planObject(planning, clusterGroups, { kind: 'group', name: group.name }, { spec: describe(group) }),
+      planObject(planning, clusterGroups, { kind: 'group', name: group.name }, { spec: pickDescription(group) }),
     );
   return {
     shared: [
-      ...withNeeds([
+      ...withDependencies([
         ...groups,
         ...pools.values(),
         ...networks.list(),
@@ -85,10 +85,10 @@ export function planAdoption(planning: Planning): Plan {
 }
 
 /** Returns the objects and their dependencies, each once and in dependency order. */
-export function withNeeds(planned: readonly Planned[], seen = new Set<Planned>()): ReadonlySet<Planned> {
+export function withDependencies(planned: readonly PlannedAdoptionObject[], seen = new Set<PlannedAdoptionObject>()): ReadonlySet<PlannedAdoptionObject> {
   for (const one of planned) {
     if (seen.has(one)) continue;
-    withNeeds(one.needs, seen);
+    withDependencies(one.needs, seen);
     seen.add(one);
   }
   return seen;
@@ -102,7 +102,7 @@ function planProject(ground: AdoptionInputs, project: OldProject) {
   const within = { namespace: namespace.object.metadata.name, needs: [namespace] };
   const oldOf = (kind: 'acl' | 'image' | 'profile', name: string) => ({ kind, name, project: project.name });
   const acls = new Map(
-    findNetworkHome(ground, project).acls.map((acl) => [
+    findNetworkProject(ground, project).acls.map((acl) => [
       acl.name,
       planObject(ground, networkACLs, oldOf('acl', acl.name), { ...translateAcl(acl), ...within }),
     ]),
@@ -124,7 +124,7 @@ function planProject(ground: AdoptionInputs, project: OldProject) {
   return {
     shared: [
       namespace,
-      ...(findNetworkHome(ground, project) === project ? acls.values() : []),
+      ...(findNetworkProject(ground, project) === project ? acls.values() : []),
       ...planned.values(),
     ],
     volumes,
@@ -132,7 +132,7 @@ function planProject(ground: AdoptionInputs, project: OldProject) {
     images: kept.flatMap((original) => {
       const { fingerprint, type, aliases, properties } = original;
       const spec = {
-        ...describe({ description: properties?.['description'] }),
+        ...pickDescription({ description: properties?.['description'] }),
         source: { file: fingerprint },
         digest: `sha256:${fingerprint}`,
         ...(type === 'virtual-machine' && { type }),
@@ -150,7 +150,7 @@ function planVolume(
   ground: AdoptionInputs,
   project: OldProject,
   original: OldProject['volumes'][number],
-  namespace: Planned,
+  namespace: PlannedAdoptionObject,
 ): PlannedVolume {
   const { pool } = original;
   const { spec, left } = translateVolume(original, ground.nameOf({ kind: 'pool', name: pool }));
@@ -171,11 +171,11 @@ function planVolume(
 function planInstance(
   home: Home,
   original: LxdInstance,
-  allProfiles: ReadonlyMap<string, Planned>,
+  allProfiles: ReadonlyMap<string, PlannedAdoptionObject>,
 ): PlannedInstance {
   const { project, namespace } = home;
   const { naming, needs, volumes } = refer(home, original.location);
-  const { spec, left } = translateInstance({ ...original, config: configAsItWas(original) }, naming);
+  const { spec, left } = translateInstance({ ...original, config: configBeforeAdoption(original) }, naming);
   const planned = planObject(
     home,
     instances,
@@ -197,12 +197,12 @@ function planInstance(
   };
 }
 
-/** Returns a `Naming` that records the objects that are looked up through it. */
+/** Returns a `NameMapper` that records the objects that are looked up through it. */
 function refer(home: Home, location?: string) {
   const { project, nameOf, networks } = home;
   const needs = [home.namespace];
   const volumes = new Set<PlannedVolume>();
-  const naming: Naming = {
+  const naming: NameMapper = {
     nameOf(kind, name) {
       if (kind !== 'profile') needs.push(...listPresent(kind === 'pool' ? home.pools : home.acls, [name]));
       return nameOf({ kind, name, project: kind === 'pool' ? undefined : project.name });
@@ -223,7 +223,7 @@ function refer(home: Home, location?: string) {
   return { naming, needs, volumes };
 }
 
-function beginHeld({ inventory }: Planning): object {
+function beginHeld({ inventory }: PlanningContext): object {
   return { from: { kind: 'Adoption', name: inventory.server.product }, hold: adoptionHold };
 }
 
@@ -231,6 +231,6 @@ function findRootPool(devices: LxdDevices): string {
   return Object.values(devices).find(({ type, path }) => type === 'disk' && path === '/')?.['pool'] ?? '';
 }
 
-function listPresent(all: ReadonlyMap<string, Planned>, names: readonly string[]): readonly Planned[] {
+function listPresent(all: ReadonlyMap<string, PlannedAdoptionObject>, names: readonly string[]): readonly PlannedAdoptionObject[] {
   return names.flatMap((name) => all.get(name) ?? []);
 }

@@ -1,14 +1,14 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { networks, profiles } from '../../api/generated/resources.ts';
-import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import { listHostSysctls } from '../../api/instance/sysctl.ts';
-import type { Planned, PlannedInstance } from './plan.ts';
+import type { PlannedAdoptionObject, PlannedInstance } from './plan.ts';
 import {
   findHostAccess,
-  listDenied,
+  listDeniedHostAccess,
   listNetworkGrants,
-  type Denial,
+  type HostAccessDenial,
   type HostGrant,
 } from '../../api/instance/host-access.ts';
 
@@ -16,11 +16,11 @@ import {
 export function planHostAccess(instance: PlannedInstance): HostGrant | undefined {
   const { object, allowedPaths } = instance;
   const { devices, isMachine, linux = {}, raw = {}, resources, security } = expandPlanned(instance);
-  const lowLevel = listDenied(
+  const lowLevel = listDeniedHostAccess(
     { devices: new Map(), linux, raw, resources: {}, security: {} },
     findHostAccess(undefined, object.metadata),
   );
-  const entriesOf = (name: Denial['field']): string[] =>
+  const entriesOf = (name: HostAccessDenial['field']): string[] =>
     lowLevel.flatMap(({ field, entry }) => (field === name ? (entry ?? []) : []));
   const all = [...devices.values()];
   const lists = {
@@ -75,11 +75,11 @@ function expandPlanned({ object, needs }: PlannedInstance): ExpandedInstance {
   const own = needs
     .filter(({ resource }) => resource.kind === profiles.kind)
     .map((one) => one.object as Profile); // the kind was checked
-  return expandPresent(object, (name) => own.find(({ metadata }) => metadata.name === name));
+  return expandWithExistingProfiles(object, (name) => own.find(({ metadata }) => metadata.name === name));
 }
 
 /** The grants of the networks among these objects. */
-export function planNetworkAccess(planned: Iterable<Planned>): readonly HostGrant[] {
+export function planNetworkAccess(planned: Iterable<PlannedAdoptionObject>): readonly HostGrant[] {
   return [...planned]
     .filter(({ resource }) => resource.kind === networks.kind)
     .flatMap(({ object }) => listNetworkGrants(object as Network)); // the kind was checked

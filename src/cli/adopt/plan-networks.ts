@@ -1,32 +1,32 @@
 import { networkACLs, networks } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { describeParentNetwork } from '../../lxd/describe-parent-network.ts';
-import type { LxdNetwork, Values } from '../../lxd/lxd-objects.ts';
+import type { LxdNetwork, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { mapName } from '../../lxd/map-name.ts';
 import { translateAcl } from '../../lxd/translate-acl.ts';
 import { translateNetwork } from '../../lxd/translate-network.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { configAsItWas, readKept } from './kept-config.ts';
-import { planObject, type Planned, type PlannedBridge, type Planning } from './plan.ts';
+import { configBeforeAdoption, readSavedSourceConfig } from './kept-config.ts';
+import { planObject, type PlannedAdoptionObject, type PlannedBridge, type PlanningContext } from './plan.ts';
 import { defaultProject, type OldProject } from './read-inventory.ts';
 
 export interface NetworkPlan {
   readonly bridges: readonly PlannedBridge[];
   readonly others: readonly string[];
   /** A NIC that names a host interface gets its own Network. */
-  findFor(project: OldProject, nic: Values): Planned | undefined;
+  findFor(project: OldProject, nic: LxdConfigMap): PlannedAdoptionObject | undefined;
   /** Includes the networks that `findFor` has added. */
-  list(): readonly Planned[];
+  list(): readonly PlannedAdoptionObject[];
 }
 
 /** Returns the project that holds the networks and ACLs which the instances of `project` use. */
-export function findNetworkHome({ inventory }: Planning, project: OldProject): OldProject {
+export function findNetworkProject({ inventory }: PlanningContext, project: OldProject): OldProject {
   const isOwn = project.config?.['features.networks'] === 'true';
   return isOwn ? project : (inventory.projects.find(({ name }) => name === defaultProject) ?? project);
 }
 
-export function planNetworks(planning: Planning): NetworkPlan {
-  const used = new Map<string, Planned>();
+export function planNetworks(planning: PlanningContext): NetworkPlan {
+  const used = new Map<string, PlannedAdoptionObject>();
   const bridges = [];
   const others = [];
   const keyOf = (project: OldProject, name: string): string => `${project.name}/${name}`;
@@ -54,7 +54,7 @@ export function planNetworks(planning: Planning): NetworkPlan {
         name: mapName('network', network.name),
       });
       bridges.push({ name: network.name, borrowed, own });
-      used.set(keyOf(project, network.name), readKept(network) === undefined ? borrowed : own);
+      used.set(keyOf(project, network.name), readSavedSourceConfig(network) === undefined ? borrowed : own);
     }
   }
   return {
@@ -63,7 +63,7 @@ export function planNetworks(planning: Planning): NetworkPlan {
     list: () => [...used.values()],
     findFor(project, nic) {
       const { network = nic['nictype'] === 'bridged' ? nic['parent'] : undefined } = nic;
-      const managed = used.get(keyOf(findNetworkHome(planning, project), network ?? ''));
+      const managed = used.get(keyOf(findNetworkProject(planning, project), network ?? ''));
       if (managed !== undefined || nic['nictype'] === undefined) return managed;
       const made = planParent(planning, project, nic);
       if (made === undefined) return undefined;
@@ -74,13 +74,13 @@ export function planNetworks(planning: Planning): NetworkPlan {
 }
 
 function planManaged(
-  planning: Planning,
+  planning: PlanningContext,
   project: OldProject,
   network: LxdNetwork,
-  uplink: Planned | undefined,
-): Planned | undefined {
+  uplink: PlannedAdoptionObject | undefined,
+): PlannedAdoptionObject | undefined {
   const { inventory, nameOf } = planning;
-  const config = configAsItWas(network);
+  const config = configBeforeAdoption(network);
   const old = { kind: 'network', name: network.name, project: project.name } as const;
   // Each network has its own default action for unmatched traffic, so each gets its own copy of the ACL.
   const nameAcl = (name: string): string =>
@@ -125,7 +125,7 @@ function planManaged(
   });
 }
 
-function planParent(planning: Planning, project: OldProject, nic: Values): Planned | undefined {
+function planParent(planning: PlanningContext, project: OldProject, nic: LxdConfigMap): PlannedAdoptionObject | undefined {
   const { nictype, parent, vlan } = nic;
   try {
     const spec = describeParentNetwork(nic, planning.nameOf({ kind: 'project', name: project.name }), '');

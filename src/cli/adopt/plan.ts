@@ -4,21 +4,21 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { LxdImage, LxdInstance, LxdVolume } from '../../lxd/lxd-objects.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
-import { formatOldName, type NameOf, type OldName } from './names.ts';
+import { formatOldName, type NameMapper, type OldName } from './names.ts';
 import type { Inventory } from './read-inventory.ts';
 
 /** The object that one source object becomes. */
-export interface Planned<T extends KubernetesObject = KubernetesObject> {
+export interface PlannedAdoptionObject<T extends KubernetesObject = KubernetesObject> {
   readonly old: OldName;
   readonly resource: Resource<T>;
   readonly object: T;
   /** The settings that cannot be adopted. */
   readonly left: readonly string[];
   /** The planned objects that this object depends on. */
-  readonly needs: readonly Planned[];
+  readonly needs: readonly PlannedAdoptionObject[];
 }
 
-interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
+interface PlannedDisk<T extends KubernetesObject, Original> extends PlannedAdoptionObject<T> {
   readonly original: Original;
   readonly project: string;
   /** The pool's name in the source. */
@@ -36,15 +36,15 @@ export type Disk = PlannedInstance | PlannedVolume;
 /** A bridge of the source, which instances on both sides share until it is handed over. */
 export interface PlannedBridge {
   readonly name: string;
-  readonly borrowed: Planned;
-  readonly own: Planned;
+  readonly borrowed: PlannedAdoptionObject;
+  readonly own: PlannedAdoptionObject;
 }
 
 export interface Plan {
   /** Namespaces, groups, pools, ACLs, networks and profiles, in dependency order. */
-  readonly shared: readonly Planned[];
+  readonly shared: readonly PlannedAdoptionObject[];
   readonly bridges: readonly PlannedBridge[];
-  readonly images: readonly (Planned & { readonly original: LxdImage })[];
+  readonly images: readonly (PlannedAdoptionObject & { readonly original: LxdImage })[];
   readonly volumes: readonly PlannedVolume[];
   readonly instances: readonly PlannedInstance[];
   /** For the Cluster's `spec.proxy`; without credentials. */
@@ -53,9 +53,9 @@ export interface Plan {
   readonly others: readonly string[];
 }
 
-export interface Planning {
+export interface PlanningContext {
   readonly inventory: Inventory;
-  readonly nameOf: NameOf;
+  readonly nameOf: NameMapper;
   /** The source runs on the members' hosts. */
   readonly borrowsBridges: boolean;
 }
@@ -65,7 +65,7 @@ export function isInstance(disk: Disk): disk is PlannedInstance {
 }
 
 export function planObject<T extends KubernetesObject>(
-  { inventory, nameOf }: Planning,
+  { inventory, nameOf }: PlanningContext,
   resource: Resource<T>,
   old: OldName,
   {
@@ -73,12 +73,12 @@ export function planObject<T extends KubernetesObject>(
     left = [],
     needs = [],
     ...place
-  }: Partial<Pick<Planned, 'left' | 'needs'>> & {
+  }: Partial<Pick<PlannedAdoptionObject, 'left' | 'needs'>> & {
     readonly spec?: object;
     readonly name?: string;
     readonly namespace?: string;
   },
-): Planned<T> {
+): PlannedAdoptionObject<T> {
   const { apiVersion, kind } = resource;
   const metadata = {
     name: nameOf(old),

@@ -1,5 +1,5 @@
 import type {
-  Described,
+  LxdObjectBase,
   LxdAcl,
   LxdImage,
   LxdInstance,
@@ -24,7 +24,7 @@ export interface OldServer {
   readonly isClustered: boolean;
 }
 
-export interface OldProject extends Described {
+export interface OldProject extends LxdObjectBase {
   readonly instances: readonly LxdInstance[];
   /** The profiles that the project's instances use, including those of the default project. */
   readonly profiles: readonly LxdProfile[];
@@ -37,7 +37,7 @@ export interface OldProject extends Described {
 export interface Inventory {
   readonly server: OldServer;
   readonly pools: readonly LxdPool[];
-  readonly groups: readonly (Described & { readonly members?: readonly string[] | null })[];
+  readonly groups: readonly (LxdObjectBase & { readonly members?: readonly string[] | null })[];
   readonly projects: readonly OldProject[];
   /** The source's proxy settings. Absent if the source has none that can be translated. */
   readonly proxy?: ProxyChange | undefined;
@@ -70,13 +70,13 @@ export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<I
   if (environment.muster_version !== undefined)
     throw new UsageError('the source is Muster itself; unset LXD_DIR and INCUS_DIR, or pass --from');
   const { server: product, server_name: name, server_pid: pid, server_clustered: isClustered } = environment;
-  const home = await api.get<Described>(`/projects/${defaultProject}`, signal);
+  const home = await api.get<LxdObjectBase>(`/projects/${defaultProject}`, signal);
   const id = home.config?.[idKey] ?? environment.certificate_fingerprint.slice(0, 12);
   const server = { product, name, pid, isClustered, id };
   const reader = await createReader(api, server, signal);
   const pools = await reader.withMembers(await reader.list<LxdPool>('/storage-pools'), '/storage-pools');
   const projects = [];
-  for (const project of await reader.list<Described>('/projects'))
+  for (const project of await reader.list<LxdObjectBase>('/projects'))
     projects.push(await readProject(reader, project, pools));
   const proxy = readProxy(config ?? {});
   const settings = Object.keys(config ?? {}).filter(
@@ -142,7 +142,7 @@ async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal)
 
 async function readProject(
   reader: Reader,
-  project: Described,
+  project: LxdObjectBase,
   pools: readonly LxdPool[],
 ): Promise<OldProject> {
   const { name, config } = project;

@@ -15,7 +15,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { NamedKind } from '../../lxd/map-name.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
-import { createNames } from './names.ts';
+import { createNameMapper } from './names.ts';
 import { defaultProject, type Inventory } from './read-inventory.ts';
 
 /** Projects come first, because other objects are trusted only in their project's namespace. */
@@ -41,7 +41,7 @@ export async function recoverAdoptedNames(
   asked: ReadonlyMap<string, string>,
 ): Promise<Map<string, string>> {
   const chosen = new Map(asked);
-  const nameOf = createNames(inventory, chosen, false);
+  const nameOf = createNameMapper(inventory, chosen, false);
   for (const [kind, resource] of madeKinds) {
     const { items } = await clusterApi.list(
       resource,

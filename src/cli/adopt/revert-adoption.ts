@@ -1,8 +1,8 @@
 import { adoptionHold } from '../../api/instance/adoption.ts';
 import { listDisks, type Group } from './choose-groups.ts';
-import { isOurs, stageOf } from './marks.ts';
-import { findAdopted, setStage, waitUntilRunning } from './new-side.ts';
-import { unpark } from './old-side.ts';
+import { isTakenOverStage, stageOf } from './marks.ts';
+import { findAdoptedObject, setStage, waitUntilRunning } from './new-side.ts';
+import { reenableSource } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance } from './plan.ts';
 
@@ -12,12 +12,12 @@ import { isInstance } from './plan.ts';
  */
 export async function revertAdoption(adoption: Adoption, group: Group): Promise<void> {
   for (const disk of listDisks(group).toReversed()) {
-    const found = await findAdopted(adoption, disk);
+    const found = await findAdoptedObject(adoption, disk);
     if (found === undefined || stageOf(found) === 'copying') continue;
-    const held = isOurs(stageOf(found))
+    const held = isTakenOverStage(stageOf(found))
       ? await setStage(adoption, disk, 'undone', { hold: adoptionHold })
       : found;
     if (isInstance(disk)) await waitUntilRunning(adoption, held, false);
   }
-  for (const instance of group.instances) await unpark(adoption, instance);
+  for (const instance of group.instances) await reenableSource(adoption, instance);
 }

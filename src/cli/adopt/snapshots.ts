@@ -3,8 +3,8 @@ import type { Snapshot, SnapshotOf, SnapshotSpec } from '../../api/generated/sna
 import { nameSnapshot } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
-import { plainLine } from '../../base/plain-line.ts';
-import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
+import { adaptImportedSnapshots, type AdaptedSnapshot } from '../import/adapt-imported-snapshots.ts';
 import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
@@ -12,7 +12,7 @@ import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { waitAtMost } from '../shared/wait-at-most.ts';
 
-export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
+export type MissingSnapshot = AdaptedSnapshot & { readonly original: LxdSnapshot };
 
 /** Returns the original's snapshots that have not been copied yet, oldest first. */
 export async function listMissingSnapshots(
@@ -24,7 +24,7 @@ export async function listMissingSnapshots(
     (await api.get<LxdSnapshot[] | null>(pathOf(disk, '/snapshots', 'recursion=1'), signal)) ?? [];
   const originals = listed.map((one) => ({ ...one, name: one.name.replace(/^.*\//s, '') }));
   const missing = [];
-  for (const [index, fitted] of fitSnapshots(originals, systemClock.now()).snapshots.entries()) {
+  for (const [index, fitted] of adaptImportedSnapshots(originals, systemClock.now()).snapshots.entries()) {
     const named = nameSnapshotOf(disk, fitted.name);
     const known = await clusterApi.get(snapshots, named, signal);
     const original = originals[index] ?? { name: '' };
@@ -36,7 +36,7 @@ export async function listMissingSnapshots(
       await waitUntilTaken(adoption, known);
       continue;
     }
-    if (fitted.name !== fitted.was) console.error(plainLine(`snapshot ${fitted.was} becomes ${named.name}`));
+    if (fitted.name !== fitted.was) console.error(sanitizeLine(`snapshot ${fitted.was} becomes ${named.name}`));
     if ('stateful' in original && original.stateful === true)
       console.error(`${named.name} is adopted without its memory state`);
     missing.push({ ...fitted, original });
@@ -57,7 +57,7 @@ export function nameSnapshotOf(disk: Disk, snapshot: string): { name: string; na
 }
 
 /** Takes a snapshot of the adopted disk in its current state. */
-export async function keepSnapshot(
+export async function snapshotAdoptedDisk(
   adoption: Adoption,
   disk: Disk,
   {

@@ -4,7 +4,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { addDuration, DurationError } from '../../api/formats/duration.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { createRequester } from '../../runtime/request.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
@@ -52,7 +52,7 @@ export async function printAudit(
     readPage: (member, cursor) => ask<AuditPage>(scope, { member, cursor, since }),
     listMembers: async () => (await ask<AuditSources>(scope, {})).members,
     pause: () => systemClock.sleep(pauseMs),
-    warn: (message) => console.error(`muster: ${plainLine(message)}`),
+    warn: (message) => console.error(`muster: ${sanitizeLine(message)}`),
   };
   const logs = members.map((member) => new MemberLog(member, deps));
   // EPIPE is not an error: the reader, such as "| head", has closed the pipe.

@@ -1,5 +1,5 @@
 import type { AuditEntry } from '../../api/access/audit.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 
 // Widths are fixed, because rows are printed as they arrive. A longer cell shifts the rest of its row.
 const columns: readonly (readonly [
@@ -23,12 +23,12 @@ export const tableHead = `${columns.map(([title, width]) => title.padEnd(width))
 /** Escapes whitespace: unauthenticated clients choose much of this text, and could otherwise forge the following cells. */
 function formatRow(entry: AuditEntry): string {
   const cells = columns.map(([, width, cell]) =>
-    plainLine(cell(entry) ?? '-')
+    sanitizeLine(cell(entry) ?? '-')
       .replace(/\s/gu, '\\u0020')
       .padEnd(width),
   );
   const last = [describeResult(entry).padEnd(resultWidth), describeChanges(entry)].map((cell) =>
-    plainLine(cell),
+    sanitizeLine(cell),
   );
   return [...cells, ...last].join('  ').trimEnd();
 }
@@ -45,7 +45,7 @@ export function createRowFormatter(): (entry: AuditEntry) => string | undefined 
 }
 
 export function formatJson(entry: AuditEntry): string {
-  return plainLine(JSON.stringify(entry));
+  return sanitizeLine(JSON.stringify(entry));
 }
 
 function nameObject({ resource, name, subresource, uri }: AuditEntry): string | undefined {

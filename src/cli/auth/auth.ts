@@ -8,7 +8,7 @@ import { clusters, identities, members } from '../../api/generated/resources.ts'
 import { clusterName } from '../../api/names.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
-import { fetchTrusted } from '../../membership/client/fetch-authorities.ts';
+import { fetchTrustedCaBundle } from '../../membership/client/fetch-authorities.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { createListCommand } from '../shared/list-command.ts';
@@ -102,7 +102,7 @@ async function describeLogin(
   keyPem: string,
 ): Promise<string> {
   const { items } = await clusterApi.list(members, {}, signal);
-  const caPem = await fetchTrusted(endpoint, systemClock, signal);
+  const caPem = await fetchTrustedCaBundle(endpoint, systemClock, signal);
   const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
   const asked = items.find((member) => `https://${memberAddressOf(member)}` === endpoint.server);
   const address = virtualAddress ?? (asked === undefined ? undefined : clientAddressOf(asked));

@@ -6,7 +6,7 @@ import { requestOnce } from '../../runtime/request.ts';
 import { formatSubject, parseSubject } from './subjects.ts';
 import { nameRole, describeScope } from './ready-roles.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { formatWhole } from '../shared/output.ts';
+import { formatJsonOrYaml } from '../shared/output.ts';
 
 interface QuestionFlags {
   readonly namespace?: string;
@@ -110,5 +110,5 @@ function print(
   rows: readonly (readonly string[])[],
 ): void {
   if (output === 'table' || output === 'wide') console.log(formatTable(titles, rows));
-  else process.stdout.write(formatWhole({ items }, output));
+  else process.stdout.write(formatJsonOrYaml({ items }, output));
 }

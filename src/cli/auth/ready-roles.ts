@@ -1,5 +1,5 @@
 import type { Permission, Rule } from '../../api/access/permissions.ts';
-import { rolesOfCluster, rolesOfNamespace } from '../../api/access/role-words.ts';
+import { clusterRoleAliases, namespaceRoleAliases } from '../../api/access/role-words.ts';
 import type { RoleBinding } from '../../api/builtin.ts';
 import type { PolicyRule } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
@@ -35,7 +35,7 @@ const ofInstance = new Map<string, Rights>([
 ]);
 
 export function findRole(word: string, { namespace, instance }: Scope): RoleBinding['roleRef'] {
-  const clusterRoles = namespace === undefined ? rolesOfCluster : rolesOfNamespace;
+  const clusterRoles = namespace === undefined ? clusterRoleAliases : namespaceRoleAliases;
   const name = clusterRoles.get(word);
   if (instance === undefined && name !== undefined) return { apiGroup, kind: 'ClusterRole', name };
   if (instance !== undefined && ofInstance.has(word))
@@ -63,7 +63,7 @@ export function nameRole(
 ): Scope & { readonly word: string } {
   const [, word = '', instance] = /^muster:(\w+):(.+)$/.exec(name) ?? [];
   if (kind === 'Role' && ofInstance.has(word)) return { word, namespace, instance };
-  const known = [...(namespace === undefined ? rolesOfCluster : rolesOfNamespace)].find(
+  const known = [...(namespace === undefined ? clusterRoleAliases : namespaceRoleAliases)].find(
     ([, role]) => role === name,
   );
   return {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -49,7 +49,7 @@ export async function runDrill(
 function printResult({ state, message, instances = [] }: LastDrill): void {
   for (const one of instances)
     console.log(
-      plainLine(
+      sanitizeLine(
         `${one.namespace}/${one.name} ${one.passed ? 'passed' : 'failed'} in ${one.durationSeconds} s: ${one.message}`,
       ),
     );

@@ -6,13 +6,13 @@ import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { extractTree } from '../../backup/files/extract-tree.ts';
 import { listDirectory, type ListedFile } from '../../backup/files/list-directory.ts';
 import type { Disk } from '../../backup/files/open-disk.ts';
-import { nameEntry, readSubtree } from '../../backup/files/read-subtree.ts';
-import { readDense, writeFile } from '../../backup/files/write-file.ts';
+import { pathToEntryName, readSubtree } from '../../backup/files/read-subtree.ts';
+import { readWithHolesFilled, writeFile } from '../../backup/files/write-file.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
-import { showName, type Entry } from '../../base/tar/entry.ts';
+import { printableEntryName, type Entry } from '../../base/tar/entry.ts';
 import { parseRemotePath } from '../instance/shared/remote-path.ts';
-import { savePulled } from '../instance/shared/save-pulled.ts';
+import { savePulledFile } from '../instance/shared/save-pulled-file.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
@@ -56,7 +56,7 @@ export async function listFiles(
   const remote = parseRemotePath(source.includes('/') ? source : `${source}/`);
   const listed = await withDisk(
     { place, name: remote.instance, flags },
-    (disk) => listDirectory(disk, nameEntry(remote.path)),
+    (disk) => listDirectory(disk, pathToEntryName(remote.path)),
     new AbortController().signal,
   );
   const rows = listed.map((one) => ({
@@ -89,7 +89,7 @@ export async function pullFile(
 ): Promise<void> {
   if (target === '') throw new UsageError('the target is empty; pass a path, or - for standard output');
   const remote = parseRemotePath(source);
-  const name = nameEntry(remote.path);
+  const name = pathToEntryName(remote.path);
   const from = { place, name: remote.instance, flags };
   const { recursive = false } = flags;
   const local = await locate(target, path.posix.basename(remote.path) || remote.instance, recursive);
@@ -97,8 +97,8 @@ export async function pullFile(
   if (target === '-' || found?.isFile() === false) {
     const write = (entry: Entry): Promise<void> =>
       target === '-'
-        ? pipeline(readDense(entry), process.stdout, { end: false })
-        : savePulled(Readable.from(readDense(entry)), local, entry.mode);
+        ? pipeline(readWithHolesFilled(entry), process.stdout, { end: false })
+        : savePulledFile(Readable.from(readWithHolesFilled(entry)), local, entry.mode);
     return withDisk(from, (disk) => readFile(disk, name, write), new AbortController().signal);
   }
   return pullThroughDraft(from, name, local);
@@ -132,7 +132,7 @@ async function pullThroughDraft(
   const draft = path.join(scratch, 'new');
   const skipped = { all: 0, lost: 0 };
   const skip = (one: string, reason: string, isLoss: boolean): void => {
-    if ((skipped.all += 1) <= maxSkipLines) console.error(`skipped /${showName(one)}: ${reason}`);
+    if ((skipped.all += 1) <= maxSkipLines) console.error(`skipped /${printableEntryName(one)}: ${reason}`);
     if (isLoss) skipped.lost += 1;
   };
   const write = (disk: Disk): Promise<void> =>
@@ -157,9 +157,9 @@ async function pullThroughDraft(
 async function readFile(disk: Disk, name: string, write: (entry: Entry) => Promise<void>): Promise<void> {
   for await (const entry of readSubtree(disk, name)) {
     if (entry.type === 'directory')
-      throw new UsageError(`/${showName(name)} is a directory; pass --recursive to pull it`);
+      throw new UsageError(`/${printableEntryName(name)} is a directory; pass --recursive to pull it`);
     if (entry.type !== 'file')
-      throw new Error(`/${showName(name)} is a device or a FIFO, and has no content`);
+      throw new Error(`/${printableEntryName(name)} is a device or a FIFO, and has no content`);
     await write(entry);
   }
 }

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { withReports } from '../../api/formats/progress.ts';
+import { withProgressReports } from '../../api/formats/progress.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
 import { backupRestores, images } from '../../api/generated/resources.ts';
@@ -104,7 +104,7 @@ async function uploadItem(
       { endpoint, signal },
       { metadata: name },
       item.metadataBytes ?? 0,
-      batchChunks(withReports(systemClock, directory.read(item, signal), amount, show)),
+      batchChunks(withProgressReports(systemClock, directory.read(item, signal), amount, show)),
     ),
   ).catch(async (error: unknown) => {
     // A Conflict means that the content has been or is being uploaded: by an attempt whose response was lost, or by a

@@ -3,9 +3,9 @@ import { describeCapture } from '../../api/capture/consistency.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
-import type { BackupLabel } from '../../backup/backup-index.ts';
+import type { BackupHeader } from '../../backup/backup-index.ts';
 import { splitBackupDirectory } from '../../backup/catalog.ts';
-import { type ListedBackup, listWithLocked } from '../../backup/lock/locked-backups.ts';
+import { type ListedBackup, listBackupsIncludingLocked } from '../../backup/lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
@@ -33,7 +33,7 @@ export async function listSchedulesOrBackups(
     return;
   }
   const one = splitBackupDirectory(place);
-  const { backups, suspicion } = await listWithLocked(
+  const { backups, suspicion } = await listBackupsIncludingLocked(
     await openBackupStore(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
     console.error,
@@ -74,7 +74,7 @@ const scheduleColumns: readonly Column<BackupSchedule>[] = [
   { title: 'LOCKED UNTIL', cell: ({ status }) => status?.lockedUntil, isWide: true },
 ];
 
-const backupColumns: readonly Column<BackupLabel>[] = [
+const backupColumns: readonly Column<BackupHeader>[] = [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'STATE', cell: ({ state }) => state },
   { title: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? '' : humanizeBytes(sizeBytes)) },

@@ -1,9 +1,9 @@
 import { combineCaptures, describeCapture, findInconsistency } from '../../api/capture/consistency.ts';
 import {
-  countPointItems,
+  summarizeRestorePoint,
   sortNewestFirst,
   sumPointBytes,
-  findRelatedItem,
+  findItemByIdentity,
 } from '../../api/cluster/restore-point.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
@@ -11,16 +11,16 @@ import { operations, restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { buildBackupOperation } from '../../api/operation.ts';
-import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import type { Target } from '../../operations/step.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { listPresent } from '../shared/list-present.ts';
+import { listInstancesOrVolumes } from '../shared/list-instances-or-volumes.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { followOperation } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { RestoreIntoFlags } from './restore-into.ts';
+import type { RestoreIntoFlags } from './restore-into-cluster.ts';
 
 interface ItemFlags {
   readonly instance?: string;
@@ -45,7 +45,7 @@ export async function listPoints(
   flags: ItemFlags & OutputFlags,
 ): Promise<void> {
   const of = readItem(flags);
-  const present = of === undefined ? [] : await listPresent(connection, of);
+  const present = of === undefined ? [] : await listInstancesOrVolumes(connection, of);
   const itemsOf = (point: RestorePoint) =>
     of === undefined ? point.spec.items : [findItem(point, of, present) ?? []].flat();
   const columns: readonly Column<RestorePoint>[] = [
@@ -55,13 +55,13 @@ export async function listPoints(
     {
       title: 'CONTENTS',
       cell: (one) =>
-        countPointItems(of === undefined ? one.spec : { ...one.spec, items: itemsOf(one), omittedItems: 0 }),
+        summarizeRestorePoint(of === undefined ? one.spec : { ...one.spec, items: itemsOf(one), omittedItems: 0 }),
     },
     {
       title: 'ITEMS',
       cell: (one) =>
         itemsOf(one)
-          .map((item) => `${nameSource(item)}${item.missing === true ? ' (missing)' : ''}`)
+          .map((item) => `${describeSnapshotSource(item)}${item.missing === true ? ' (missing)' : ''}`)
           .join(', '),
       isWide: true,
     },
@@ -79,13 +79,13 @@ export async function listPoints(
   ];
   const points = (await fetchPoints(connection)).filter((one) => itemsOf(one).length > 0);
   process.stdout.write(formatObjects(points, columns, flags.output));
-  const earlier = of && points.find((one) => findRelatedItem(one, of, present, 'own') === undefined);
+  const earlier = of && points.find((one) => findItemByIdentity(one, of, present, 'own') === undefined);
   if (earlier)
-    console.error(`Note: ${earlier.metadata.name} and those before it are of an earlier ${nameSource(of)}`);
+    console.error(`Note: ${earlier.metadata.name} and those before it are of an earlier ${describeSnapshotSource(of)}`);
 }
 
 function findItem(point: RestorePoint, of: OperationSpec['of'], present: readonly KubernetesObject[]) {
-  return findRelatedItem(point, of, present, 'own') ?? findRelatedItem(point, of, present, 'namesake');
+  return findItemByIdentity(point, of, present, 'own') ?? findItemByIdentity(point, of, present, 'namesake');
 }
 
 /** Restores within one namespace, with no access to the backup's destination or key. */
@@ -102,7 +102,7 @@ export async function restoreFromPoint(
     [];
   if (other !== undefined)
     throw new UsageError(`--${other.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} needs a place`);
-  const present = await listPresent(connection, of);
+  const present = await listInstancesOrVolumes(connection, of);
   const point = choosePoint(await fetchPoints(connection), { of, present }, id, namespace);
   const { name = of.name } = findItem(point, of, present) ?? {};
   const target = { ...of, name: as ?? of.name };
@@ -112,7 +112,7 @@ export async function restoreFromPoint(
     signal,
   );
   if (existing !== undefined && overwrite !== true)
-    throw new Error(`${nameSource(target)} already exists; pass --as NAME, or --overwrite to replace it`);
+    throw new Error(`${describeSnapshotSource(target)} already exists; pass --as NAME, or --overwrite to replace it`);
   const restorePoint = point.metadata.name;
   const request = {
     of: { ...of, name },
@@ -125,8 +125,8 @@ export async function restoreFromPoint(
   const created = await clusterApi.create(operations, wanted, signal);
   console.error(`restoring from backup ${restorePoint} of ${point.spec.takenAt}`);
   const notes = await followOperation(connection, created, {});
-  if (notes !== '') console.error(`Note: ${plainLine(notes)}`);
-  console.log(`${nameSource(target)} restored`);
+  if (notes !== '') console.error(`Note: ${sanitizeLine(notes)}`);
+  console.log(`${describeSnapshotSource(target)} restored`);
 }
 
 function choosePoint(
@@ -142,16 +142,16 @@ function choosePoint(
   const advice = '"muster backup points -o wide" lists the backups';
   if (newest === undefined)
     throw new Error(
-      `no backup${id === undefined ? '' : ` ${id}`} of namespace ${namespace} has ${nameSource(of)}; ${advice}`,
+      `no backup${id === undefined ? '' : ` ${id}`} of namespace ${namespace} has ${describeSnapshotSource(of)}; ${advice}`,
     );
   // An older backup is never chosen automatically, because it may be very old.
   if (findItem(newest, of, present)?.missing === true)
     throw new Error(
-      `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
+      `${describeSnapshotSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,
     );
   if (id === undefined && findInconsistency(findItem(newest, of, present)?.capture) !== undefined)
     throw new Error(
-      `${nameSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
+      `${describeSnapshotSource(of)} is torn in backup ${newest.metadata.name}, so choose a backup with --id; ${advice}`,
     );
   return newest;
 }

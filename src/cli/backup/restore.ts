@@ -7,7 +7,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
-import { restoreInto, selectSubject, type RestoreIntoFlags } from './restore-into.ts';
+import { restoreIntoCluster, selectSubject, type RestoreIntoFlags } from './restore-into-cluster.ts';
 import { restoreFromPoint } from './restore-points.ts';
 
 interface RestoreFlags extends RestoreIntoFlags {
@@ -35,7 +35,7 @@ export async function restoreBackup(
     );
   await (of === undefined
     ? restoreDisks(connection, place, flags)
-    : restoreInto(connection, place, of, flags));
+    : restoreIntoCluster(connection, place, of, flags));
 }
 
 /** Asks the cluster to restore whatever has lost its data, and uploads the content that it requests. */

@@ -6,7 +6,7 @@ import { backupHeader, backupPath, type BackupSummary } from '../../api/cluster/
 import { renameDurably } from '../../base/replace-file.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
-import { refusalFrom } from '../../runtime/to-api-error.ts';
+import { apiErrorFromResponse } from '../../runtime/to-api-error.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { removeOnSignal } from '../shared/remove-on-signal.ts';
@@ -18,7 +18,7 @@ const limitMs = 3_600_000;
 const reportEveryBytes = 16 * 1024 * 1024;
 
 /** `muster backup FILE`. At a terminal, a bare word is more likely an instance or a mistyped subcommand than a file. */
-export async function takeImpliedBackup(file: string, flags: GlobalFlags): Promise<void> {
+export async function runBareBackupCommand(file: string, flags: GlobalFlags): Promise<void> {
   const question = `Write the cluster's database, with its keys and Secrets, to a file named "${file}"?`;
   if (process.stdin.isTTY && !/[./]/.test(file) && !(await confirm(question, 'store')))
     throw new UsageError(
@@ -37,7 +37,7 @@ export async function takeBackup(target: string, { kubeconfig }: GlobalFlags): P
       const request = { method: 'GET', path: backupPath, headers: { accept: 'application/x-tar' } };
       const response = await connection.send(request, signal);
       if (response.statusCode !== 200) {
-        throw refusalFrom(
+        throw apiErrorFromResponse(
           response.statusCode ?? 0,
           await text(response),
           `GET ${endpoint.server}${backupPath}`,

@@ -7,7 +7,7 @@ import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import { systemClock } from '../../base/clock.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { openNamelessFile } from '../../base/nameless-file.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
@@ -19,7 +19,7 @@ export interface DiskFlags extends BackupChoice {
 }
 
 function report(line: string): void {
-  console.error(plainLine(line));
+  console.error(sanitizeLine(line));
 }
 
 export function openForReading(
@@ -40,7 +40,7 @@ export async function withDisk<T>(
   const item = findItem(backup, name, flags);
   if (item.kind === 'Instance' && !isRawDisk(item) && (flags.raw ?? flags.partition) !== undefined)
     throw new UsageError(`${name} is a container; --raw and --partition are for VMs and block volumes`);
-  const subject = plainLine(nameSubject(item));
+  const subject = sanitizeLine(nameSubject(item));
   const isInside = flags.partition !== undefined || (flags.raw !== true && isRawDisk(item));
   // /tmp is often in memory.
   const spoolDirectory = process.env['TMPDIR'] ?? '/var/tmp';
@@ -105,7 +105,7 @@ function findItem(
     );
   }
   if (others.some((one) => one.namespace !== found.namespace)) {
-    const all = [found, ...others].map((one) => plainLine(one.namespace)).join(', ');
+    const all = [found, ...others].map((one) => sanitizeLine(one.namespace)).join(', ');
     throw new UsageError(`${word} ${name} is in several namespaces (${all}); pass --namespace`);
   }
   return found;

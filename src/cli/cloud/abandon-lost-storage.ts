@@ -1,20 +1,20 @@
 import { isTrue } from '../../api/conditions.ts';
 import { cephClusters, cephDisks, storagePools } from '../../api/generated/resources.ts';
-import { cloudNames, forceRemovalAnnotation } from '../../api/names.ts';
+import { cloudObjectNames, forceRemovalAnnotation } from '../../api/names.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { PlanFlags } from './apply-setup.ts';
-import { follow } from './follow.ts';
-import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
+import { waitForCloudObjects } from './follow.ts';
+import { findByName, readObjects, readCloudInventory, type CloudInventory } from './survey.ts';
 
 const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
 
 /** After a restore on new hosts: abandons the former hosts' Ceph cluster and local disks, so that setup asks for new ones. */
 export async function abandonLostStorage({ kubeconfig, dryRun, yes }: PlanFlags): Promise<void> {
   if (dryRun === true) throw new UsageError('--anew has no dry run; it asks before it discards anything');
-  const survey = await withCluster(kubeconfig, takeSurvey, 120_000);
+  const survey = await withCluster(kubeconfig, readCloudInventory, 120_000);
   const survivor = findSurvivor(survey);
   if (survivor !== undefined)
     throw new UsageError(
@@ -26,13 +26,13 @@ export async function abandonLostStorage({ kubeconfig, dryRun, yes }: PlanFlags)
   )
     throw new UsageError('nothing was discarded');
   await withCluster(kubeconfig, (connection) => forget(connection, survey));
-  await follow(kubeconfig, ({ ceph, cephDisks: disks }) =>
+  await waitForCloudObjects(kubeconfig, ({ ceph, cephDisks: disks }) =>
     ceph === undefined && disks.length === 0 ? [] : [{ message: 'the former Ceph cluster is being removed' }],
   );
 }
 
 /** Describes any surviving part of the Ceph cluster, which may be the only way to data that no backup has. */
-function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string | undefined {
+function findSurvivor({ members, hosts, cephDisks: osds, ceph }: CloudInventory): string | undefined {
   if (isTrue(ceph?.status, 'Ready')) return 'it is running';
   const monitor = members.find(({ status }) => status?.ceph?.monitor !== undefined);
   if (monitor !== undefined) return `${monitor.metadata.name} runs one of its monitors`;
@@ -42,11 +42,11 @@ function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string
 }
 
 /** Force-deletes the lost Ceph cluster and disks. The controller marks its pools, so that the next one recreates them. */
-async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: Survey): Promise<void> {
+async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: CloudInventory): Promise<void> {
   const { clusterApi, signal } = connection;
   await requireFeatureLevel(connection, 'backupRestores', 'cloud init --anew');
   const { pools } = await readObjects(connection);
-  const local = findNamed(pools, cloudNames.localPool);
+  const local = findByName(pools, cloudObjectNames.localPool);
   const isThere = (member: string): boolean =>
     local?.status?.members?.some(({ name, state }) => name === member && state === 'Created') === true;
   const members = local?.spec.members?.filter(({ name }) => isThere(name));

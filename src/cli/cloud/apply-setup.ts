@@ -1,4 +1,4 @@
-import { describeWipe } from '../../api/cluster/host-resources.ts';
+import { buildDiskWipeQuery } from '../../api/cluster/host-resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
@@ -6,7 +6,7 @@ import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { validateSetup } from './validate-setup.ts';
 import { formatPlan, planCloud, type Change } from './plan.ts';
-import { askMember, type Survey } from './survey.ts';
+import { requestMemberResources, type CloudInventory } from './survey.ts';
 import type { CloudSetup } from './setup.ts';
 
 export interface PlanFlags extends GlobalFlags {
@@ -17,7 +17,7 @@ export interface PlanFlags extends GlobalFlags {
 const limitMs = 10 * 60_000;
 
 /** Shows the plan, asks for confirmation, and applies it. Returns false after a dry run. */
-export async function applySetup(desired: CloudSetup, survey: Survey, flags: PlanFlags): Promise<boolean> {
+export async function applySetup(desired: CloudSetup, survey: CloudInventory, flags: PlanFlags): Promise<boolean> {
   const problems = validateSetup(desired, survey);
   if (problems.length > 0)
     throw new UsageError(`no disk was changed, because\n${problems.map((one) => `  ${one}`).join('\n')}`);
@@ -32,7 +32,7 @@ export async function applySetup(desired: CloudSetup, survey: Survey, flags: Pla
     throw new UsageError('no disk was changed');
   const applyPlan = async (connection: ClusterConnection): Promise<void> => {
     for (const { member, disk } of disks.filter((one) => one.disk.content !== undefined))
-      await askMember(connection, member, describeWipe(disk));
+      await requestMemberResources(connection, member, buildDiskWipeQuery(disk));
     for (const change of changes) await write(connection, change, false);
   };
   await withCluster(flags.kubeconfig, applyPlan, limitMs);

@@ -1,21 +1,21 @@
-import { describeWipe } from '../../api/cluster/host-resources.ts';
+import { buildDiskWipeQuery } from '../../api/cluster/host-resources.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { cephDisks } from '../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
-import { findLackOfPlaces } from '../../api/storage/ceph.ts';
+import { findCephDiskShortage } from '../../api/storage/ceph.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { confirm } from '../shared/ask.ts';
 import { applySetup, type PlanFlags } from './apply-setup.ts';
-import { follow, listUnready, type Awaited } from './follow.ts';
+import { waitForCloudObjects, listUnready, type AwaitedObject } from './follow.ts';
 import {
-  askMember,
+  requestMemberResources,
   describeDisks,
   diskColumns,
   findDisk,
   readObjects,
-  takeSurvey,
+  readCloudInventory,
   type CloudObjects,
 } from './survey.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
@@ -29,7 +29,7 @@ interface RemoveFlags extends GlobalFlags, WaitFlags {
 }
 
 export async function listDisks(connection: ClusterConnection): Promise<void> {
-  const { hosts, cephDisks: osds } = await takeSurvey(connection);
+  const { hosts, cephDisks: osds } = await readCloudInventory(connection);
   console.log(formatTable(diskColumns, hosts.flatMap(describeDisks)));
   const rows = osds.map(({ metadata, spec, status }) => {
     const ready = findCondition(status, 'Ready');
@@ -49,14 +49,14 @@ export async function addDisk(
   path: string,
   flags: PlanFlags & WaitFlags & { readonly wipe?: true },
 ): Promise<void> {
-  const survey = await withCluster(flags.kubeconfig, takeSurvey);
+  const survey = await withCluster(flags.kubeconfig, readCloudInventory);
   if (survey.ceph === undefined)
     throw new UsageError('this cluster has no Ceph yet; "muster cloud init" sets it up');
   const desired = { ceph: { disks: [{ member, path, wipe: flags.wipe === true }] } };
   if (!(await applySetup(desired, { ...survey, freeProfile: undefined }, flags)) || flags.wait === false)
     return;
   const known = new Set(survey.cephDisks.map(({ metadata }) => metadata.uid));
-  await follow(flags.kubeconfig, (objects) =>
+  await waitForCloudObjects(flags.kubeconfig, (objects) =>
     listUnready(objects.cephDisks.filter(({ metadata }) => !known.has(metadata.uid))),
   );
   console.error(`${path} of ${member} added to Ceph, which rebalances automatically`);
@@ -65,7 +65,7 @@ export async function addDisk(
 export async function removeDisk(member: string, path: string, flags: RemoveFlags): Promise<void> {
   const disk = await withCluster(flags.kubeconfig, (connection) => findCephDisk(connection, member, path));
   const objects = await withCluster(flags.kubeconfig, readObjects);
-  const lack = findLackOfPlaces(
+  const lack = findCephDiskShortage(
     objects.ceph,
     objects.cephDisks.filter(({ metadata }) => metadata.uid !== disk.metadata.uid),
   );
@@ -86,17 +86,17 @@ export async function removeDisk(member: string, path: string, flags: RemoveFlag
     await clusterApi.delete(cephDisks, disk.metadata, {}, signal);
   });
   if (flags.wait === false) return;
-  await follow(flags.kubeconfig, (now) =>
-    listDraining(now, ({ metadata }) => metadata.uid === disk.metadata.uid),
+  await waitForCloudObjects(flags.kubeconfig, (now) =>
+    listDrainingDisks(now, ({ metadata }) => metadata.uid === disk.metadata.uid),
   );
   console.error(`${path} of ${member} removed from Ceph`);
 }
 
 /** Adds Ceph's count of misplaced objects to the messages, so that they keep changing while data moves. */
-export function listDraining(
+export function listDrainingDisks(
   { ceph, cephDisks: all }: CloudObjects,
   isMeant: (disk: CephDisk) => boolean,
-): readonly Awaited[] {
+): readonly AwaitedObject[] {
   const awaited = listUnready(all.filter(isMeant));
   const { misplaced = 0 } = ceph?.status?.report ?? {};
   return misplaced === 0
@@ -111,7 +111,7 @@ export async function wipeDisk(
 ): Promise<void> {
   const {
     hosts: [host],
-  } = await withCluster(flags.kubeconfig, (connection) => takeSurvey(connection, member));
+  } = await withCluster(flags.kubeconfig, (connection) => readCloudInventory(connection, member));
   const disk = host && findDisk(host, path);
   if (disk === undefined)
     throw new UsageError(
@@ -119,7 +119,7 @@ export async function wipeDisk(
     );
   const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${humanizeBytes(disk.sizeBytes)})?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was wiped');
-  await withCluster(flags.kubeconfig, (connection) => askMember(connection, member, describeWipe(disk)));
+  await withCluster(flags.kubeconfig, (connection) => requestMemberResources(connection, member, buildDiskWipeQuery(disk)));
   console.error(`${path} of ${member} wiped`);
 }
 

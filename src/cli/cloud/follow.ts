@@ -1,14 +1,14 @@
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition, type Conditioned } from '../../api/conditions.ts';
-import { cloudNames } from '../../api/names.ts';
+import { findCondition, type ObjectWithConditions } from '../../api/conditions.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
-import { findNamed, readObjects, type CloudObjects } from './survey.ts';
+import { findByName, readObjects, type CloudObjects } from './survey.ts';
 
 /** One object that the command waits for. */
-export interface Awaited {
+export interface AwaitedObject {
   readonly message: string;
   /** Whether the object's controller reports that a user has to act. */
   readonly isStalled?: boolean;
@@ -19,18 +19,18 @@ const stalledMs = 90_000;
 const silentMs = 10 * 60_000;
 
 /** Shows the pending objects until there are none. Gives up after a long time without change, but the cluster continues. */
-export async function follow(
+export async function waitForCloudObjects(
   kubeconfig: string | undefined,
   list: (
     objects: CloudObjects,
     connection: ClusterConnection,
-  ) => Promise<readonly Awaited[]> | readonly Awaited[],
+  ) => Promise<readonly AwaitedObject[]> | readonly AwaitedObject[],
 ): Promise<void> {
   using line = openProgressLine();
   const look = async (connection: ClusterConnection) => list(await readObjects(connection), connection);
   const last = { said: '', sinceMs: 0 };
   await pollUntil({}, lookEveryMs, async () => {
-    const awaited = await withCluster(kubeconfig, look).catch((error: unknown): readonly Awaited[] => {
+    const awaited = await withCluster(kubeconfig, look).catch((error: unknown): readonly AwaitedObject[] => {
       if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       return [{ message: describeError(error) }];
     });
@@ -48,17 +48,17 @@ export async function follow(
 }
 
 /** Returns the objects that `muster cloud` creates, in dependency order. */
-export function listParts({ ceph, cephDisks, pools, networks }: CloudObjects): readonly Conditioned[] {
-  const { localPool, remotePool, filePool, uplink, network } = cloudNames;
+export function listCloudObjects({ ceph, cephDisks, pools, networks }: CloudObjects): readonly ObjectWithConditions[] {
+  const { localPool, remotePool, filePool, uplink, network } = cloudObjectNames;
   return [
     ...cephDisks,
     ...(ceph === undefined ? [] : [ceph]),
-    ...[localPool, remotePool, filePool].flatMap((name) => findNamed(pools, name) ?? []),
-    ...[uplink, network].flatMap((name) => findNamed(networks, name) ?? []),
+    ...[localPool, remotePool, filePool].flatMap((name) => findByName(pools, name) ?? []),
+    ...[uplink, network].flatMap((name) => findByName(networks, name) ?? []),
   ];
 }
 
-export function listUnready(objects: readonly Conditioned[]): readonly Awaited[] {
+export function listUnready(objects: readonly ObjectWithConditions[]): readonly AwaitedObject[] {
   return objects.flatMap(({ kind, metadata: { name, generation }, status }) => {
     const ready = findCondition(status, 'Ready');
     if (ready?.status === 'True' && ready.observedGeneration === generation) return [];

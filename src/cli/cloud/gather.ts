@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import { findUserProblem } from '../../base/find-user-problem.ts';
+import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
@@ -11,7 +11,7 @@ import { applyInitPlan } from '../init/apply-init-plan.ts';
 import { findDaemon } from '../init/daemon.ts';
 import { detectHost } from '../init/detect-host.ts';
 import { findListeningProblem } from '../init/find-listening-problem.ts';
-import { readHeldMember } from '../init/read-held-member.ts';
+import { readExistingMember } from '../init/read-existing-member.ts';
 import { openTerminalPrompter } from '../init/terminal-prompter.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CloudPreseed } from './preseed.ts';
@@ -33,20 +33,20 @@ const report = (line: string): void => {
 };
 
 /** Makes this host a member unless it is one, and admits the other hosts. Returns the path of its kubeconfig. */
-export async function gatherMembers(
+export async function enrollCloudMembers(
   flags: HostFlags & { readonly expect?: number },
   preseed: CloudPreseed | undefined,
   mayFound: boolean,
 ): Promise<string> {
-  const userProblem = findUserProblem('muster cloud');
+  const userProblem = findNonRootUserProblem('muster cloud');
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir } = flags;
-  const held = readHeldMember(dataDir);
+  const held = readExistingMember(dataDir);
   if (held === undefined && !mayFound)
     throw new UsageError(
       'this host is not a member; run this command on a member, and "muster cloud join" here',
     );
-  const self = held ?? (preseed === undefined ? await askSelf(flags) : findSelf(flags, preseed));
+  const self = held ?? (preseed === undefined ? await askSelf(flags) : findLocalNameAndAddress(flags, preseed));
   if (preseed !== undefined) requireInitiator(self, preseed);
   const plan = {
     kind: 'bootstrap',
@@ -82,7 +82,7 @@ export async function gatherMembers(
 }
 
 /** Returns this host's name and address, from the flags, the preseed or detection. */
-export function findSelf(flags: HostFlags, preseed: CloudPreseed | undefined): Self {
+export function findLocalNameAndAddress(flags: HostFlags, preseed: CloudPreseed | undefined): Self {
   const detected = detectHost();
   const own = Object.values(networkInterfaces()).flatMap((found = []) => found.map(({ address }) => address));
   const byAddress = preseed?.systems.find(({ address = '' }) => own.includes(address));
@@ -114,7 +114,7 @@ function requireInitiator(
 }
 
 async function askSelf(flags: HostFlags): Promise<Self> {
-  const { name, address } = findSelf(flags, undefined);
+  const { name, address } = findLocalNameAndAddress(flags, undefined);
   const problem = findNameProblem(name);
   if (problem !== undefined) throw new UsageError(`${problem}; pass --name`);
   if (flags.address !== undefined) return { name, address };

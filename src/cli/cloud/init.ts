@@ -1,22 +1,22 @@
 import path from 'node:path';
 import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
-import { findUserProblem } from '../../base/find-user-problem.ts';
+import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { applySetup, type PlanFlags } from './apply-setup.ts';
-import { follow, listParts, listUnready } from './follow.ts';
-import { findSelf, gatherMembers, type HostFlags } from './gather.ts';
+import { waitForCloudObjects, listCloudObjects, listUnready } from './follow.ts';
+import { findLocalNameAndAddress, enrollCloudMembers, type HostFlags } from './gather.ts';
 import { abandonLostStorage } from './abandon-lost-storage.ts';
 import { promptForSetup } from './prompt-for-setup.ts';
 import { parseCloudPreseed, type CloudPreseed } from './preseed.ts';
-import { findNamed, takeSurvey, type Survey } from './survey.ts';
+import { findByName, readCloudInventory, type CloudInventory } from './survey.ts';
 import { setupFromPreseed } from './setup-from-preseed.ts';
 import type { CloudSetup } from './setup.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { discoverToken } from '../shared/discovery/discover-token.ts';
 import { applyInitPlan } from '../init/apply-init-plan.ts';
 import { findDaemon } from '../init/daemon.ts';
-import { readHeldMember } from '../init/read-held-member.ts';
+import { readExistingMember } from '../init/read-existing-member.ts';
 import { openTerminalPrompter } from '../init/terminal-prompter.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -51,18 +51,18 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   // An explicit kubeconfig selects that cluster, not this host.
   const isElsewhere = flags.kubeconfig !== undefined || (process.env['KUBECONFIG'] ?? '') !== '';
   const isHere = !isElsewhere && flags.dryRun !== true;
-  if (!isElsewhere && !isHere && readHeldMember(flags.dataDir) === undefined)
+  if (!isElsewhere && !isHere && readExistingMember(flags.dataDir) === undefined)
     throw new UsageError(
       'only members report their disks; without --dry-run, the plan is also shown and confirmed before any disk is changed',
     );
   const kubeconfig = isElsewhere
     ? flags.kubeconfig
     : isHere
-      ? await gatherMembers(flags, preseed, isInit)
+      ? await enrollCloudMembers(flags, preseed, isInit)
       : path.join(flags.dataDir, 'admin.kubeconfig');
   const given = { ...flags, ...(kubeconfig === undefined ? {} : { kubeconfig }) };
   if (flags.anew === true) await abandonLostStorage(given);
-  const survey = await withCluster(kubeconfig, takeSurvey, surveyMs);
+  const survey = await withCluster(kubeconfig, readCloudInventory, surveyMs);
   const desired = preseed === undefined ? await ask(survey, isInit) : setupFromPreseed(preseed, survey);
   if (!(await applySetup(desired, survey, given)) || flags.wait === false) return;
   const present = new Set(survey.hosts.map(({ name }) => name));
@@ -70,22 +70,22 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const isAwaited = ({ metadata, spec }: CephDisk): boolean =>
     present.has(spec.member) &&
     metadata.deletionTimestamp === undefined &&
-    findNamed(survey.cephDisks, metadata.name)?.status?.osd === undefined;
-  await follow(kubeconfig, (objects) =>
-    listUnready(listParts({ ...objects, cephDisks: objects.cephDisks.filter(isAwaited) })),
+    findByName(survey.cephDisks, metadata.name)?.status?.osd === undefined;
+  await waitForCloudObjects(kubeconfig, (objects) =>
+    listUnready(listCloudObjects({ ...objects, cephDisks: objects.cephDisks.filter(isAwaited) })),
   );
   await withCluster(kubeconfig, printMembers);
   console.error('\nThe cloud is ready. Try: muster launch images:debian/13 first');
 }
 
-async function ask(survey: Survey, isInit: boolean): Promise<CloudSetup> {
+async function ask(survey: CloudInventory, isInit: boolean): Promise<CloudSetup> {
   using asker = openTerminalPrompter();
   return await promptForSetup(asker, survey, isInit);
 }
 
 /** Makes this host a member. Its disks are configured on the host that runs "muster cloud init". */
 export async function joinCloud(flags: JoinFlags): Promise<void> {
-  const userProblem = findUserProblem('muster cloud join');
+  const userProblem = findNonRootUserProblem('muster cloud join');
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir } = flags;
   const preseed = await readPreseed(flags.preseed);
@@ -93,7 +93,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     console.error(line);
   };
   const deps = { daemon: findDaemon(), dataDir, report, isPartOfMore: true } as const;
-  const held = readHeldMember(dataDir);
+  const held = readExistingMember(dataDir);
   if (held !== undefined) {
     report(`This host is already the member ${held.name}, and cannot join another cluster.`);
     return applyInitPlan(
@@ -101,7 +101,7 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
       deps,
     );
   }
-  const { name, address } = findSelf(flags, preseed);
+  const { name, address } = findLocalNameAndAddress(flags, preseed);
   if (preseed?.initiator === name)
     throw new UsageError(
       `${name} is the initiator of the preseed; run "muster cloud init --preseed FILE" here`,

@@ -13,9 +13,9 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { cephName } from '../../api/storage/ceph.ts';
-import { cloudNames } from '../../api/names.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 import { overlaps } from '../../base/net/subnets.ts';
-import { findDisk, findNamed, type Survey } from './survey.ts';
+import { findDisk, findByName, type CloudInventory } from './survey.ts';
 import type { CephSetup, CloudSetup, DiskSetup, LocalSetup, OvnSetup } from './setup.ts';
 
 /** One object to create, or to change with a merge patch. */
@@ -42,9 +42,9 @@ export interface CloudPlan {
 }
 
 /** `desired` must have passed `validateSetup`. */
-export function planCloud(desired: CloudSetup, survey: Survey): CloudPlan {
+export function planCloud(desired: CloudSetup, survey: CloudInventory): CloudPlan {
   const { local, ceph, ovn } = desired;
-  const ofLocal = take(local?.disks, `pool ${cloudNames.localPool} (${local?.driver ?? ''})`, survey);
+  const ofLocal = take(local?.disks, `pool ${cloudObjectNames.localPool} (${local?.driver ?? ''})`, survey);
   const ofCeph = take(ceph?.disks, 'Ceph', survey);
   const changes = [
     ...(local === undefined ? [] : planLocal(local, ofLocal, survey)),
@@ -67,7 +67,7 @@ export function formatPlan({ disks, changes }: CloudPlan): string {
   return lines.map((line) => `  ${line}\n`).join('');
 }
 
-function take(requests: readonly DiskSetup[] = [], purpose: string, { hosts }: Survey): readonly TakenDisk[] {
+function take(requests: readonly DiskSetup[] = [], purpose: string, { hosts }: CloudInventory): readonly TakenDisk[] {
   return requests.flatMap(({ member, path }) =>
     hosts.flatMap((host) => {
       const disk = host.name === member ? findDisk(host, path) : undefined;
@@ -79,10 +79,10 @@ function take(requests: readonly DiskSetup[] = [], purpose: string, { hosts }: S
 function planLocal(
   { driver }: LocalSetup,
   disks: readonly TakenDisk[],
-  { hosts, pools }: Survey,
+  { hosts, pools }: CloudInventory,
 ): readonly Change[] {
-  const name = cloudNames.localPool;
-  const stored = findNamed(pools, name);
+  const name = cloudObjectNames.localPool;
+  const stored = findByName(pools, name);
   const had = stored?.spec.members ?? [];
   const added = hosts
     .filter((host) => had.every((entry) => entry.name !== host.name))
@@ -99,7 +99,7 @@ function planLocal(
   return [{ resource: storagePools, name, stored, spec: { ...own, members: [...had, ...added] }, what }];
 }
 
-function planCeph(desired: CephSetup, disks: readonly TakenDisk[], survey: Survey): readonly Change[] {
+function planCeph(desired: CephSetup, disks: readonly TakenDisk[], survey: CloudInventory): readonly Change[] {
   const { fileSystem, publicNetwork, clusterNetwork, config } = desired;
   const { ceph: stored, pools } = survey;
   const changes: Change[] = [];
@@ -126,14 +126,14 @@ function planCeph(desired: CephSetup, disks: readonly TakenDisk[], survey: Surve
     changes.push({ resource: cephDisks, name, spec: { member, path: disk.path }, what: '' });
   }
   const wanted = [
-    [cloudNames.remotePool, 'ceph', 'Ceph disks, which survive the loss of a member'],
+    [cloudObjectNames.remotePool, 'ceph', 'Ceph disks, which survive the loss of a member'],
     ...((fileSystem ?? stored?.spec.fileSystem) === true
-      ? [[cloudNames.filePool, 'cephfs', 'CephFS volumes, which many instances can share']]
+      ? [[cloudObjectNames.filePool, 'cephfs', 'CephFS volumes, which many instances can share']]
       : []),
   ] as const;
   for (const [name, driver, description] of wanted) {
     const spec = { description, driver, [driver]: { managed: true } };
-    if (findNamed(pools, name) === undefined)
+    if (findByName(pools, name) === undefined)
       changes.push({ resource: storagePools, name, spec, what: driver });
   }
   return changes;
@@ -145,10 +145,10 @@ function describeRedundancy(disks: readonly TakenDisk[]): string {
   return `it does NOT survive the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;
 }
 
-function planOvn(desired: OvnSetup, survey: Survey): readonly Change[] {
-  const { uplink, network: name } = cloudNames;
+function planOvn(desired: OvnSetup, survey: CloudInventory): readonly Change[] {
+  const { uplink, network: name } = cloudObjectNames;
   const tunnels = [...(desired.tunnelAddresses ?? [])].flatMap(([member, tunnelAddress]) => {
-    const stored = findNamed(survey.members, member);
+    const stored = findByName(survey.members, member);
     const change = {
       resource: members,
       name: member,
@@ -160,16 +160,16 @@ function planOvn(desired: OvnSetup, survey: Survey): readonly Change[] {
   });
   const spec: NetworkSpec = { description: 'A network that spans all members', type: 'ovn', ovn: { uplink } };
   const own =
-    findNamed(survey.networks, name) === undefined
+    findByName(survey.networks, name) === undefined
       ? [{ resource: networks, name, spec, what: `OVN, with the uplink ${uplink}` }]
       : [];
   return [...tunnels, ...planUplink(desired, survey), ...own];
 }
 
-function planUplink(desired: OvnSetup, survey: Survey): readonly Change[] {
+function planUplink(desired: OvnSetup, survey: CloudInventory): readonly Change[] {
   const { parents, ipv4Gateway, ipv4Range, ipv6Gateway, nameservers } = desired;
-  const name = cloudNames.uplink;
-  const stored = findNamed(survey.networks, name);
+  const name = cloudObjectNames.uplink;
+  const stored = findByName(survey.networks, name);
   const had = stored?.spec.members ?? [];
   const added = [...parents].map(([member, parent]) => ({ name: member, parent }));
   const what = added.map((entry) => `${entry.parent} of ${entry.name}`).join(', ');
@@ -206,7 +206,7 @@ function planUplink(desired: OvnSetup, survey: Survey): readonly Change[] {
 }
 
 /** Returns the first three bytes of a /24 subnet that no member and no network uses. */
-function chooseSubnet({ hosts, networks: all }: Survey): string {
+function chooseSubnet({ hosts, networks: all }: CloudInventory): string {
   const taken = [
     ...hosts.flatMap(({ interfaces }) => interfaces.flatMap(({ addresses }) => addresses)),
     ...all.flatMap(({ status }) => status?.ipv4Address ?? []),
@@ -218,11 +218,11 @@ function chooseSubnet({ hosts, networks: all }: Survey): string {
 }
 
 /** Changes only those devices of the default profile that still have a new cluster's values. */
-function planProfile({ local, ceph, ovn }: CloudSetup, { freeProfile: stored }: Survey): readonly Change[] {
+function planProfile({ local, ceph, ovn }: CloudSetup, { freeProfile: stored }: CloudInventory): readonly Change[] {
   const { root, eth0 } = stored?.spec.devices ?? {};
-  const best = ceph === undefined ? local && cloudNames.localPool : cloudNames.remotePool;
+  const best = ceph === undefined ? local && cloudObjectNames.localPool : cloudObjectNames.remotePool;
   const pool = root?.disk?.pool === 'local' ? best : undefined;
-  const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudNames.network : undefined;
+  const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudObjectNames.network : undefined;
   if (pool === undefined && network === undefined) return [];
   const devices = { root: pool && { disk: { pool } }, eth0: network && { nic: { network } } };
   const what = `a root disk in the pool "${pool ?? root?.disk?.pool ?? ''}" and a NIC on "${network ?? eth0?.nic?.network ?? ''}"`;

@@ -1,5 +1,5 @@
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
@@ -42,7 +42,7 @@ export interface PreseedFilter {
 const shortestPassphrase = 16;
 
 export function parseCloudPreseed(text: string, name = 'preseed'): CloudPreseed {
-  const file = new Fields(parseDocument(text, name));
+  const file = new MapFieldReader(parseDocument(text, name));
   const storage = file.map('storage');
   const ceph = file.map('ceph');
   const ovn = file.map('ovn');
@@ -103,10 +103,10 @@ function findProblem({
   return names.map(findNameProblem).find((problem) => problem !== undefined);
 }
 
-function readSystem(system: Fields): PreseedSystem {
+function readSystem(system: MapFieldReader): PreseedSystem {
   const name = system.requireText('name');
   const storage = system.map('storage');
-  const readDisk = (disk: Fields): DiskSetup => {
+  const readDisk = (disk: MapFieldReader): DiskSetup => {
     const desired = { member: name, path: disk.requireText('path'), wipe: readWipe(disk) };
     disk.finish();
     return desired;
@@ -125,7 +125,7 @@ function readSystem(system: Fields): PreseedSystem {
   return read;
 }
 
-function readFilter(filter: Fields): PreseedFilter {
+function readFilter(filter: MapFieldReader): PreseedFilter {
   const text = filter.requireText('find');
   const min = readNumber(filter, 'find_min') ?? 1;
   const max = readNumber(filter, 'find_max') ?? Infinity;
@@ -135,7 +135,7 @@ function readFilter(filter: Fields): PreseedFilter {
   return { text, matches: parseDiskFilter(text), min, max, wipe };
 }
 
-function readWipe(disk: Fields): boolean {
+function readWipe(disk: MapFieldReader): boolean {
   if (disk.flag('encrypt') === true)
     throw disk.problem(
       'encrypt',
@@ -144,7 +144,7 @@ function readWipe(disk: Fields): boolean {
   return disk.flag('wipe') ?? false;
 }
 
-function readNumber(fields: Fields, name: string): number | undefined {
+function readNumber(fields: MapFieldReader, name: string): number | undefined {
   const text = fields.text(name);
   if (text === undefined) return undefined;
   if (/^\d{1,5}$/.test(text)) return Number(text);

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import type { Prompter } from '../init/prompter.ts';
 import {
@@ -12,7 +12,7 @@ import {
   findRangeProblem,
   findSubnetProblem,
 } from './validate-setup.ts';
-import { describeDisks, diskColumns, findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
+import { describeDisks, diskColumns, findDisk, findByName, type CloudHost, type CloudInventory } from './survey.ts';
 import {
   localDrivers,
   type CephSetup,
@@ -23,11 +23,11 @@ import {
   type OvnSetup,
 } from './setup.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
-import { cloudNames } from '../../api/names.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 
 interface PromptContext {
   readonly asker: Prompter;
-  readonly survey: Survey;
+  readonly survey: CloudInventory;
   /** The disks chosen so far, for any purpose. */
   readonly taken: DiskSetup[];
   /** Whether parts that the cloud does not have are offered. */
@@ -39,7 +39,7 @@ const none = 'none';
 /** Asks only about what is missing: storage or networks that the cloud lacks, or that a member has not set up yet. */
 export async function promptForSetup(
   asker: Prompter,
-  survey: Survey,
+  survey: CloudInventory,
   offersParts: boolean,
 ): Promise<CloudSetup> {
   const context: PromptContext = { asker, survey, taken: [], offersParts };
@@ -50,7 +50,7 @@ export async function promptForSetup(
   const links = hosts.flatMap(({ name, interfaces }) =>
     interfaces
       .filter(({ master }) => master === undefined)
-      .map((one) => [name, plainLine(one.name), one.addresses.join(' ') || 'free']),
+      .map((one) => [name, sanitizeLine(one.name), one.addresses.join(' ') || 'free']),
   );
   asker.report(`\n${disks.length === 0 ? 'No member has an unused disk.' : formatTable(diskColumns, disks)}`);
   asker.report(`\n${formatTable(['MEMBER', 'INTERFACE', 'ADDRESSES'], links)}\n`);
@@ -59,7 +59,7 @@ export async function promptForSetup(
 
 async function askLocal(context: PromptContext): Promise<LocalSetup | undefined> {
   const { asker, survey } = context;
-  const stored = findNamed(survey.pools, cloudNames.localPool);
+  const stored = findByName(survey.pools, cloudObjectNames.localPool);
   const lacking = survey.hosts.filter(
     ({ name }) => stored?.spec.members?.some((entry) => entry.name === name) !== true,
   );
@@ -206,7 +206,7 @@ function listSuggested(host: CloudHost, context: PromptContext): readonly HostDi
 
 async function askOvn({ asker, survey, offersParts }: PromptContext): Promise<OvnSetup | undefined> {
   const { hosts, networks } = survey;
-  const stored = findNamed(networks, cloudNames.uplink);
+  const stored = findByName(networks, cloudObjectNames.uplink);
   if (stored === undefined) {
     const isInstalled = hosts.every(({ programs }) => programs.ovn !== undefined);
     if (

@@ -3,17 +3,17 @@ import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
 import { evaluateQuorum } from '../../api/placement/evacuation.ts';
-import { findLackWithout } from '../../api/storage/ceph.ts';
+import { findDiskShortageAfterRemoval } from '../../api/storage/ceph.ts';
 import { confirm } from '../shared/ask.ts';
-import { follow, type Awaited } from './follow.ts';
+import { waitForCloudObjects, type AwaitedObject } from './follow.ts';
 import { readObjects, type CloudObjects } from './survey.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
-import { longestMs, type GlobalFlags } from '../program/flags.ts';
+import { maxTimeoutMs, type GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { listDraining } from './disks.ts';
-import { confirmForced, findLosses, reportRemoved } from '../cluster/remove.ts';
+import { listDrainingDisks } from './disks.ts';
+import { confirmForcedRemoval, findDataLostByRemoval, reportRemoved } from '../cluster/remove.ts';
 
 interface RemoveFlags extends GlobalFlags {
   readonly force?: true;
@@ -23,8 +23,8 @@ interface RemoveFlags extends GlobalFlags {
 /** Sets the Member's `spec.evacuation.remove` and watches. The cluster continues if this program ends. */
 export async function removeFromCloud(name: string, flags: RemoveFlags): Promise<void> {
   const { kubeconfig, force = false } = flags;
-  await withCluster(kubeconfig, (connection) => requestRemoval(connection, name, flags), longestMs);
-  await follow(kubeconfig, async (now, { clusterApi, signal }) =>
+  await withCluster(kubeconfig, (connection) => requestRemoval(connection, name, flags), maxTimeoutMs);
+  await waitForCloudObjects(kubeconfig, async (now, { clusterApi, signal }) =>
     listAwaited(now, await clusterApi.get(members, { name }, signal)),
   );
   reportRemoved(name, force);
@@ -41,14 +41,14 @@ async function requestRemoval(
   const objects = await readObjects(connection);
   if (objects.members.length === 1) throw new UsageError(`${name} is the only member`);
   if (force && isOnline) throw new UsageError(`${name} is online, so its data can be moved; omit --force`);
-  const lack = findLackWithout(name, objects.ceph, objects.cephDisks);
+  const lack = findDiskShortageAfterRemoval(name, objects.ceph, objects.cephDisks);
   const problem = lack ?? evaluateQuorum(name, objects.members).problem;
   if (problem !== undefined && !force) throw new UsageError(`${name} stays: ${problem}`);
-  const losses = isOnline || force ? [] : await findLosses(connection, name);
+  const losses = isOnline || force ? [] : await findDataLostByRemoval(connection, name);
   if (losses.length > 0)
     throw new UsageError(`${name} still has ${losses.join('; ')}. Start it, or pass --force to lose them`);
   await requireFeatureLevel(connection, 'memberRemoval', 'cloud remove');
-  if (force) await confirmForced(connection, name, flags);
+  if (force) await confirmForcedRemoval(connection, name, flags);
   else if (
     !yes &&
     !(await confirm(`Move everything on ${name} to the other members, and remove it?`, '--yes'))
@@ -61,7 +61,7 @@ async function requestRemoval(
     console.error(`Its CephDisks are deleted once Ceph has restored all copies${lack ? `: ${lack}` : ''}`);
 }
 
-function listAwaited(now: CloudObjects, member: Member | undefined): readonly Awaited[] {
+function listAwaited(now: CloudObjects, member: Member | undefined): readonly AwaitedObject[] {
   if (member === undefined) return [];
   const { metadata, spec, status } = member;
   const { name } = metadata;
@@ -75,7 +75,7 @@ function listAwaited(now: CloudObjects, member: Member | undefined): readonly Aw
   const moving = status?.evacuation?.instances?.map((one) => `${one.name}: ${one.message ?? 'starting'}`);
   return [
     ...(moving ?? []).map((text) => ({ message: text })),
-    ...listDraining(now, (disk) => disk.spec.member === name),
+    ...listDrainingDisks(now, (disk) => disk.spec.member === name),
     { message: `${name}: ${message}` },
   ];
 }

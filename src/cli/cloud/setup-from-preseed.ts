@@ -1,14 +1,14 @@
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CloudPreseed, PreseedFilter, PreseedSystem } from './preseed.ts';
-import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
+import { findDisk, findByName, type CloudHost, type CloudInventory } from './survey.ts';
 import { localDrivers, type CloudSetup, type DiskSetup, type OvnSetup } from './setup.ts';
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
-import { cloudNames } from '../../api/names.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 
 /** Returns only the missing parts of the preseed, so that a second run neither repeats a request nor wipes a disk again. */
-export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSetup {
-  const pool = findNamed(survey.pools, cloudNames.localPool);
+export function setupFromPreseed(preseed: CloudPreseed, survey: CloudInventory): CloudSetup {
+  const pool = findByName(survey.pools, cloudObjectNames.localPool);
   const local: DiskSetup[] = [];
   const ceph: DiskSetup[] = [];
   for (const system of preseed.systems) {
@@ -77,8 +77,8 @@ function applyFilters(
   return [...chosen.values()];
 }
 
-function readOvnSetup({ systems, ovn }: CloudPreseed, { networks }: Survey): OvnSetup | undefined {
-  const uplink = findNamed(networks, cloudNames.uplink);
+function readOvnSetup({ systems, ovn }: CloudPreseed, { networks }: CloudInventory): OvnSetup | undefined {
+  const uplink = findByName(networks, cloudObjectNames.uplink);
   const byMember = (read: (system: PreseedSystem) => string | undefined) =>
     new Map(
       systems.flatMap((system) =>

@@ -1,9 +1,9 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { cloudNames } from '../../api/names.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { listParts } from './follow.ts';
-import { findNamed, readObjects, type CloudObjects } from './survey.ts';
+import { listCloudObjects } from './follow.ts';
+import { findByName, readObjects, type CloudObjects } from './survey.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, good, type Finding } from '../doctor/finding.ts';
 import { evaluateCeph } from '../doctor/evaluate-ceph.ts';
@@ -19,7 +19,7 @@ export async function printCloud(connection: ClusterConnection): Promise<void> {
         bad(`member ${name}`, 'is offline', `start it, or "muster cloud remove ${name}"`),
       ),
     ...evaluateCeph(ceph, cephDisks, members.length),
-    ...listParts({ members, pools, networks, ceph: undefined, cephDisks: [] }).map(
+    ...listCloudObjects({ members, pools, networks, ceph: undefined, cephDisks: [] }).map(
       ({ kind, metadata: { name }, status }) => {
         const message = findCondition(status, 'Ready')?.message ?? '';
         const help = `kubectl describe ${kind.toLowerCase()} ${name}`;
@@ -50,7 +50,7 @@ function describeMember(
   { metadata: { name }, spec, status }: Member,
   { ceph, cephDisks, pools }: CloudObjects,
 ): readonly string[] {
-  const part = findNamed(pools, cloudNames.localPool)?.status?.members?.find((one) => one.name === name);
+  const part = findByName(pools, cloudObjectNames.localPool)?.status?.members?.find((one) => one.name === name);
   const disks = cephDisks.filter((disk) => disk.spec.member === name);
   const up = disks.filter((disk) => isTrue(disk.status, 'Ready'));
   const seat = ceph?.status?.monitors?.find(({ member }) => member === name);

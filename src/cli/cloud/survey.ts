@@ -37,7 +37,7 @@ export interface CloudHost extends HostResources {
 }
 
 /** The current state of the cloud, and its hosts' resources. */
-export interface Survey extends CloudObjects {
+export interface CloudInventory extends CloudObjects {
   /** The online members. */
   readonly hosts: readonly CloudHost[];
   /** The default profile, or undefined once instances use it, because their disks and NICs must not change. */
@@ -59,7 +59,7 @@ export async function readObjects({ clusterApi, signal }: ClusterConnection): Pr
 }
 
 /** With `only`, surveys only that member's host. */
-export async function takeSurvey(connection: ClusterConnection, only?: string): Promise<Survey> {
+export async function readCloudInventory(connection: ClusterConnection, only?: string): Promise<CloudInventory> {
   const { clusterApi, signal } = connection;
   const objects = await readObjects(connection);
   const names = withoutWitnesses(objects.members)
@@ -68,7 +68,7 @@ export async function takeSurvey(connection: ClusterConnection, only?: string): 
     .filter((name) => name === (only ?? name));
   const hosts = await Promise.all(
     names.map(async (name) =>
-      withClaims({ name, ...(await askMember<HostResources>(connection, name)) }, objects),
+      markClaimedDisks({ name, ...(await requestMemberResources<HostResources>(connection, name)) }, objects),
     ),
   );
   const namespace = defaultNamespace;
@@ -81,7 +81,7 @@ export async function takeSurvey(connection: ClusterConnection, only?: string): 
 }
 
 /** Reads a member's resources. With `query`, wipes the disk that it describes instead. */
-export function askMember<Answer>(
+export function requestMemberResources<Answer>(
   { endpoint, signal }: ClusterConnection,
   name: string,
   query?: Record<string, string>,
@@ -101,7 +101,7 @@ export function askMember<Answer>(
 }
 
 /** Marks a disk that an object names as in use, even while it is still blank. */
-export function withClaims(host: CloudHost, { cephDisks: osds, pools }: CloudObjects): CloudHost {
+export function markClaimedDisks(host: CloudHost, { cephDisks: osds, pools }: CloudObjects): CloudHost {
   const claims = new Map([
     ...pools.flatMap(({ metadata, spec }) =>
       (spec.members ?? []).flatMap(({ name, source = '' }) =>
@@ -128,7 +128,7 @@ export function findDisk({ disks }: CloudHost, path: string): HostDisk | undefin
   return disks.find(({ names }) => names.includes(path));
 }
 
-export function findNamed<T extends { readonly metadata: { readonly name: string } }>(
+export function findByName<T extends { readonly metadata: { readonly name: string } }>(
   objects: readonly T[],
   name: string,
 ): T | undefined {

@@ -3,10 +3,10 @@ import type { HostProgram } from '../../api/cluster/host-resources.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { parseRange } from '../../base/net/address-ranges.ts';
 import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
-import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
+import { findDisk, findByName, type CloudHost, type CloudInventory } from './survey.ts';
 import type { CephSetup, CloudSetup, DiskSetup, OvnSetup } from './setup.ts';
 import { usesManagedCeph } from '../../api/storage/ceph.ts';
-import { cloudNames } from '../../api/names.ts';
+import { cloudObjectNames } from '../../api/names.ts';
 
 /** For each program: the oldest version that Muster is tested with, and the packages that provide it. */
 const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: string]>> = {
@@ -22,7 +22,7 @@ const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: st
 const smallestBytes = 2 * 1024 ** 3;
 
 /** Returns one sentence for each problem. The setup is applied only if there are none. */
-export function validateSetup({ local, ceph, ovn }: CloudSetup, survey: Survey): readonly string[] {
+export function validateSetup({ local, ceph, ovn }: CloudSetup, survey: CloudInventory): readonly string[] {
   const disks = [...(local?.disks ?? []), ...(ceph?.disks ?? [])];
   const ofAll = (program: HostProgram): readonly string[] =>
     survey.hosts.flatMap((host) => findProgramProblem(host, program) ?? []);
@@ -48,7 +48,7 @@ export function findProgramProblem({ name, programs }: CloudHost, program: HostP
 
 export function findDiskProblem(
   { member, path, wipe }: DiskSetup,
-  { hosts }: Survey,
+  { hosts }: CloudInventory,
   earlier: readonly DiskSetup[],
 ): string | undefined {
   const host = hosts.find(({ name }) => name === member);
@@ -81,7 +81,7 @@ export function findDiskProblem(
 
 function checkCeph(
   { disks, publicNetwork, clusterNetwork }: CephSetup,
-  { hosts, ceph, cephDisks }: Survey,
+  { hosts, ceph, cephDisks }: CloudInventory,
 ): readonly string[] {
   const serving = hosts.filter(({ name }) => disks.some(({ member }) => member === name));
   const having = hosts.filter(({ programs }) => programs.ceph !== undefined);
@@ -107,9 +107,9 @@ export function findSubnetProblem(subnet: string, hosts: readonly CloudHost[]): 
     : `${outside.map(({ name }) => name).join(', ')} has no address in ${subnet}`;
 }
 
-function checkOvn(desired: OvnSetup, { hosts, networks }: Survey): readonly string[] {
+function checkOvn(desired: OvnSetup, { hosts, networks }: CloudInventory): readonly string[] {
   const { parents, ipv4Gateway, ipv4Range, ipv6Gateway, nameservers = [], tunnelAddresses = [] } = desired;
-  const uplink = findNamed(networks, cloudNames.uplink);
+  const uplink = findByName(networks, cloudObjectNames.uplink);
   const chosen = hosts.flatMap((host) =>
     host.interfaces.filter(({ name }) => name === parents.get(host.name)),
   );
@@ -184,19 +184,19 @@ export function findRangeProblem(
 }
 
 /** Reports existing pools and networks of another type that have the names which the cloud needs. */
-function checkNames({ local, ceph, ovn }: CloudSetup, { pools, networks }: Survey): readonly string[] {
-  const { localPool, remotePool, filePool, network } = cloudNames;
+function checkNames({ local, ceph, ovn }: CloudSetup, { pools, networks }: CloudInventory): readonly string[] {
+  const { localPool, remotePool, filePool, network } = cloudObjectNames;
   const isForeign = (name: string): boolean =>
     pools.some((pool) => pool.metadata.name === name && !usesManagedCeph(pool));
   const taken = [
     local &&
-    findNamed(pools, localPool)?.spec.driver !== undefined &&
-    findNamed(pools, localPool)?.spec.driver !== local.driver
+    findByName(pools, localPool)?.spec.driver !== undefined &&
+    findByName(pools, localPool)?.spec.driver !== local.driver
       ? `pool ${localPool}`
       : undefined,
     ceph && isForeign(remotePool) ? `pool ${remotePool}` : undefined,
     ceph?.fileSystem === true && isForeign(filePool) ? `pool ${filePool}` : undefined,
-    ovn && (findNamed(networks, network)?.spec.type ?? 'ovn') !== 'ovn' ? `network ${network}` : undefined,
+    ovn && (findByName(networks, network)?.spec.type ?? 'ovn') !== 'ovn' ? `network ${network}` : undefined,
   ];
   return taken.flatMap((what) =>
     what === undefined ? [] : [`the ${what} already exists with another type, and the setup needs its name`],

@@ -2,9 +2,9 @@ import { secrets } from '../../api/builtin.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
-import { saysFingerprint } from '../../api/legacy-messages.ts';
+import { messageHasFingerprint } from '../../api/legacy-messages.ts';
 import { systemClock } from '../../base/clock.ts';
-import { apiCertificatePlace, storeApiCertificate } from '../../membership/client/api-certificate-secret.ts';
+import { apiCertificateSecretRef, storeApiCertificate } from '../../membership/client/api-certificate-secret.ts';
 import {
   coversHost,
   readCertificateChain,
@@ -13,11 +13,11 @@ import {
 import { readTextFile } from '../../documents/read-text.ts';
 import { readKubeconfigDocument } from '../../membership/client/read-kubeconfig-document.ts';
 import { formatYaml } from '../shared/yaml.ts';
-import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
+import { withAuthorities, type KubeconfigWithCas } from '../../membership/client/kubeconfig-authorities.ts';
 import { watchListUntil } from '../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
-import { findOwnFile } from '../kubeconfig.ts';
+import { findCurrentContextFile } from '../kubeconfig.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { replaceKubeconfig } from '../shared/replace-kubeconfig.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -34,7 +34,7 @@ export async function updateCertificate(
   const files = { certPem: await readTextFile(certFile), keyPem: await readTextFile(keyFile) };
   const chain = readCertificateChain(files.certPem, files.keyPem, systemClock.now());
   if ('problem' in chain) throw new UsageError(`${certFile}: ${chain.problem}`);
-  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  const file = findCurrentContextFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async (connection) => {
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
     await storeApiCertificate(connection.clusterApi, files, connection.signal);
@@ -47,19 +47,19 @@ export async function updateCertificate(
 
 /** Makes the members serve their own certificates again. */
 export async function removeCertificate(flags: GlobalFlags): Promise<void> {
-  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  const file = findCurrentContextFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async ({ clusterApi, signal }) => {
-    if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
+    if ((await clusterApi.get(secrets, apiCertificateSecretRef, signal)) === undefined) {
       throw new UsageError('no custom certificate is set');
     }
-    await clusterApi.delete(secrets, apiCertificatePlace, {}, signal);
+    await clusterApi.delete(secrets, apiCertificateSecretRef, {}, signal);
     await trust(file, undefined);
     console.error('The members serve their own certificates again.');
   });
 }
 
 async function trust(file: string, anchorPem: string | undefined): Promise<void> {
-  const config = readKubeconfigDocument(file) as TrustingKubeconfig; // the connection was opened with this file
+  const config = readKubeconfigDocument(file) as KubeconfigWithCas; // the connection was opened with this file
   const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
   if (changed === undefined) return;
   await replaceKubeconfig(file, formatYaml(changed));
@@ -95,7 +95,7 @@ function isOnline({ status }: Member): boolean {
 function isShownBy({ status }: Member, fingerprint: string): boolean {
   return (
     status?.customCertificateSha256 === fingerprint ||
-    saysFingerprint(findCondition(status, condition), fingerprint)
+    messageHasFingerprint(findCondition(status, condition), fingerprint)
   );
 }
 

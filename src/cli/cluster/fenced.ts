@@ -1,5 +1,5 @@
 import { members } from '../../api/generated/resources.ts';
-import { findOutage } from '../../api/healing/outage.ts';
+import { findOutageStartTime } from '../../api/healing/outage.ts';
 import { fencedAnnotation } from '../../api/names.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
@@ -15,7 +15,7 @@ export async function declareFenced(
   const member = await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
     getMember(clusterApi, name, signal),
   );
-  const outage = findOutage(member);
+  const outage = findOutageStartTime(member);
   if (outage === undefined) {
     throw new UsageError(
       `member "${name}" is online; to move its instances away, use "muster cluster evacuate ${name}"`,

@@ -1,5 +1,5 @@
 import { findHostAccess, type HostGrant } from '../../api/instance/host-access.ts';
-import { nameKnown } from '../../base/name-known.ts';
+import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { addHostGrants } from './shared/add-host-grants.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -35,7 +35,7 @@ export function parseGrant(
     const [field = '', ...rest] = word.split('=');
     const value = rest.join('=');
     if (!fields.has(field))
-      throw new UsageError(`a grant has no field "${field}"; ${nameKnown(field, [...fields.keys()])}`);
+      throw new UsageError(`a grant has no field "${field}"; ${suggestValidValues(field, [...fields.keys()])}`);
     const isList = Array.isArray(fields.get(field));
     if (isList ? value === '' : value !== 'true')
       throw new UsageError(`"${word}" grants nothing; write ${field}=${isList ? 'VALUE' : 'true'}`);

@@ -1,5 +1,5 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
-import { isCordoned, readStay, type EvacuationMode } from '../../api/placement/evacuation.ts';
+import { isCordoned, readEvacuationRecord, type EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
 import { instances, members } from '../../api/generated/resources.ts';
@@ -10,7 +10,7 @@ import { reviewMaintenance } from '../../runtime/review-maintenance.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { noteContinuing } from '../shared/interrupt-note.ts';
+import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { getMember } from './shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
@@ -43,7 +43,7 @@ export async function evacuateMember(
   const { items } = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   for (const left of items)
     console.error(
-      `${keyOf(left)} remains on the member, stopped: ${readStay(left).message ?? 'it is being deleted'}`,
+      `${keyOf(left)} remains on the member, stopped: ${readEvacuationRecord(left).message ?? 'it is being deleted'}`,
     );
   const { obstacles = [] } = await reviewMaintenance(connection, {
     action: 'Evacuate',
@@ -121,8 +121,8 @@ async function approve(
 async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
   using _ =
     spec.evacuated === true
-      ? noteContinuing('the evacuation', `muster cluster restore ${name}`)
-      : noteContinuing('the return', `muster cluster restore ${name} --action skip`);
+      ? noteWorkContinuesOnInterrupt('the evacuation', `muster cluster restore ${name}`)
+      : noteWorkContinuesOnInterrupt('the return', `muster cluster restore ${name} --action skip`);
   using line = openProgressLine();
   let total = 1;
   await watchUntil(connection, members, { name }, async (seen) => {

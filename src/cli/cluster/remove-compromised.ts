@@ -1,4 +1,4 @@
-import type { RotationView } from '../../api/cluster/authority.ts';
+import type { PublicRotationState } from '../../api/cluster/authority.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { members } from '../../api/generated/resources.ts';
@@ -6,7 +6,7 @@ import { compromisedAnnotation } from '../../api/names.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { requestRotation, explainLogin, isUntrusted, waitUntilSettled } from './rotate-authority.ts';
+import { requestRotation, outdatedKubeconfigError, isUntrustedCertificateError, waitUntilSettled } from './rotate-authority.ts';
 
 const timeoutMs = 60_000;
 // A member renews the kubeconfig on its own host, and may lag briefly behind the contacted member.
@@ -47,7 +47,7 @@ export async function removeCompromised(
   console.error(afterwards);
 }
 
-async function isSettled(view: RotationView, flags: GlobalFlags, endMs: number): Promise<boolean> {
+async function isSettled(view: PublicRotationState, flags: GlobalFlags, endMs: number): Promise<boolean> {
   try {
     await waitUntilSettled(view, flags, true);
     return true;
@@ -62,7 +62,7 @@ function waitForRotation(
   name: string,
   formerId: string | undefined,
   flags: GlobalFlags,
-): Promise<RotationView> {
+): Promise<PublicRotationState> {
   const endMs = performance.now() + timeoutMs;
   const told = new Set<string>();
   let strangeSinceMs: number | undefined;
@@ -75,9 +75,9 @@ function waitForRotation(
       strangeSinceMs = undefined;
     } catch (error) {
       if (!isApiError(error)) throw error;
-      if (isUntrusted(error.message) || isApiError(error, 'Unauthorized')) {
+      if (isUntrustedCertificateError(error.message) || isApiError(error, 'Unauthorized')) {
         strangeSinceMs ??= performance.now();
-        if (performance.now() - strangeSinceMs > untrustedMs) throw explainLogin(error);
+        if (performance.now() - strangeSinceMs > untrustedMs) throw outdatedKubeconfigError(error);
       }
     }
     if (performance.now() > endMs) {
@@ -92,7 +92,7 @@ function waitForRotation(
 async function look(
   connection: ClusterConnection,
   name: string,
-): Promise<{ readonly view: RotationView | undefined; readonly message: string | undefined }> {
+): Promise<{ readonly view: PublicRotationState | undefined; readonly message: string | undefined }> {
   const view = await requestRotation(connection);
   const member = await connection.clusterApi.get(members, { name }, connection.signal);
   return { view, message: findCondition(member?.status, 'Removed')?.message };

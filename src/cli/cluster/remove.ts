@@ -35,7 +35,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
   await withCluster(flags.kubeconfig, async (connection) => {
     const { clusterApi, signal } = connection;
     await getMember(clusterApi, name, signal);
-    if (force) await confirmForced(connection, name, flags);
+    if (force) await confirmForcedRemoval(connection, name, flags);
     const losses = force ? [] : await findAllLosses(connection, name);
     if (losses.length > 0) {
       throw new UsageError(
@@ -56,7 +56,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
   });
 }
 
-export async function confirmForced(
+export async function confirmForcedRemoval(
   connection: ClusterConnection,
   name: string,
   flags: RemoveFlags,
@@ -80,10 +80,10 @@ export function reportRemoved(name: string, isForced: boolean): void {
 }
 
 async function findAllLosses(connection: ClusterConnection, name: string): Promise<string[]> {
-  return [...(await findLosses(connection, name)), ...(await findCephDisks(connection, name))];
+  return [...(await findDataLostByRemoval(connection, name)), ...(await findCephDisks(connection, name))];
 }
 
-export async function findLosses({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+export async function findDataLostByRemoval({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
   const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   const stored = await clusterApi.list(images, {}, signal);
   const volumes = await clusterApi.list(storageVolumes, {}, signal);

@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { isApiError } from '../../api/api-error.ts';
 import {
   rotationCondition,
-  hasReached,
+  hasReachedRotationStep,
   rotateAuthorityPath,
-  type RotationAnswer,
+  type RotationResponse,
   type RotationRequest,
-  type RotationView,
+  type PublicRotationState,
 } from '../../api/cluster/authority.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { addDuration, DurationError } from '../../api/formats/duration.ts';
@@ -71,7 +71,7 @@ async function begin(
   connection: ClusterConnection,
   request: RotationRequest,
   flags: RotateFlags,
-): Promise<RotationView> {
+): Promise<PublicRotationState> {
   const before = await requestRotation(connection);
   if (request.action === 'begin' && flags.again !== true) refuseSoonAgain(before);
   if (request.action === 'begin' && request.endsInSeconds === 0 && flags.yes !== true) {
@@ -86,7 +86,7 @@ async function begin(
 }
 
 /** Refuses a rotation soon after the last one, so that repeating an interrupted command does not start a second rotation. */
-function refuseSoonAgain(before: RotationView | undefined): void {
+function refuseSoonAgain(before: PublicRotationState | undefined): void {
   const finished = before?.step === 'Ended' ? before.finishedAt : undefined;
   if (finished === undefined || systemClock.now() - Date.parse(finished) >= dayMs) return;
   throw new UsageError(`the CA was already rotated at ${finished}; pass --again to rotate it again`);
@@ -95,7 +95,7 @@ function refuseSoonAgain(before: RotationView | undefined): void {
 /** A user who passes --now wants to revoke other logins, and may not realize that it revokes this kubeconfig too. */
 async function confirmOwnEnd(
   connection: ClusterConnection,
-  before: RotationView | undefined,
+  before: PublicRotationState | undefined,
   { kubeconfig }: RotateFlags,
 ): Promise<void> {
   const files = findKubeconfigFiles(kubeconfig, process.env);
@@ -112,12 +112,12 @@ async function confirmOwnEnd(
 export async function requestRotation(
   { endpoint, signal }: ClusterConnection,
   body?: RotationRequest,
-): Promise<RotationView | undefined> {
+): Promise<PublicRotationState | undefined> {
   const path = rotateAuthorityPath;
   const asked =
     body === undefined ? ({ method: 'GET', path } as const) : ({ method: 'POST', path, body } as const);
   try {
-    return (await requestOnce<RotationAnswer>(endpoint, asked, requestMs, signal)).exchange;
+    return (await requestOnce<RotationResponse>(endpoint, asked, requestMs, signal)).exchange;
   } catch (error) {
     if (isApiError(error, 'NotFound')) {
       throw new Error('the member that answered runs an earlier release, which cannot rotate the CA', {
@@ -129,7 +129,7 @@ export async function requestRotation(
 }
 
 interface Look {
-  readonly view: RotationView;
+  readonly view: PublicRotationState;
   /** The message of the Cluster's condition. */
   readonly message: string | undefined;
   /** Online members that have not reached the step yet. */
@@ -139,7 +139,7 @@ interface Look {
 
 /** Rereads the kubeconfig for each poll, because members renew their credentials meanwhile. */
 export async function waitUntilSettled(
-  begun: RotationView,
+  begun: PublicRotationState,
   flags: GlobalFlags,
   isUrgent: boolean,
 ): Promise<void> {
@@ -156,10 +156,10 @@ export async function waitUntilSettled(
       }
     } catch (error) {
       // The contacted member may be restarting, or the rotation may have revoked this login.
-      if (isApiError(error, 'Unauthorized')) throw explainLogin(error);
+      if (isApiError(error, 'Unauthorized')) throw outdatedKubeconfigError(error);
       if (!isApiError(error)) throw error;
       told.problem = describeError(error);
-      if (isUntrusted(told.problem)) throw explainLogin(error);
+      if (isUntrustedCertificateError(told.problem)) throw outdatedKubeconfigError(error);
     }
     if (performance.now() > endMs) {
       throw new Error(
@@ -178,7 +178,7 @@ async function look(connection: ClusterConnection): Promise<Look> {
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const { items } = await clusterApi.list(members, {}, signal);
   // A Member without an id is declared for a host that has not joined yet.
-  const late = items.filter((member) => member.status?.id !== undefined && !hasReached(member, view));
+  const late = items.filter((member) => member.status?.id !== undefined && !hasReachedRotationStep(member, view));
   const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name);
   const said = findCondition(cluster?.status, rotationCondition);
   return {
@@ -225,11 +225,11 @@ function report(told: { message: string }, message: string | undefined): void {
   console.error(message);
 }
 
-export function isUntrusted(problem: string): boolean {
+export function isUntrustedCertificateError(problem: string): boolean {
   return /self[- ]signed certificate|unable to (get|verify)|certificate signature failure/i.test(problem);
 }
 
-export function explainLogin(cause: unknown): Error {
+export function outdatedKubeconfigError(cause: unknown): Error {
   const message =
     'this kubeconfig was issued by the old CA, which is no longer trusted; use admin.kubeconfig from ' +
     'a member, or get a new one with "muster auth add NAME --renew"';
@@ -240,7 +240,7 @@ export function explainLogin(cause: unknown): Error {
 async function endsWithFormer(
   { endpoint, signal }: ClusterConnection,
   files: readonly string[],
-  exchange: RotationView | undefined,
+  exchange: PublicRotationState | undefined,
 ): Promise<boolean> {
   if (files.some(isKeptByMember)) return false;
   const { certPem } = endpoint;

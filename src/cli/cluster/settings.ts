@@ -2,7 +2,7 @@ import { secrets } from '../../api/builtin.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { readSecret } from '../../base/read-secret.ts';
-import { findPasswordProblem, trustPasswordPlace } from '../../membership/client/trust-password.ts';
+import { findPasswordProblem, trustPasswordSecretRef } from '../../membership/client/trust-password.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
@@ -12,7 +12,7 @@ import { clusterChangeFor, isClusterSetting, readClusterSetting } from '../../lx
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { changeMember, getMember } from './shared/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { changeForAll, readSetting, readSettings } from '../../lxd/member-settings.ts';
+import { memberPatchForKeys, readSetting, readSettings } from '../../lxd/member-settings.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { storeTrustPassword } from '../../membership/client/store-trust-password.ts';
 
@@ -22,7 +22,7 @@ const trustPasswordKey = 'core.trust_password';
 const failureDomainKey = 'failure_domain';
 
 /** Whether an argument in the position of a member or an instance is a cluster setting instead. */
-export function isNoMember(word: string): boolean {
+export function isClusterSettingArgument(word: string): boolean {
   return word === trustPasswordKey || isClusterSetting(word);
 }
 
@@ -32,13 +32,13 @@ export async function printSetting(
   target: string,
   key: string | undefined,
 ): Promise<void> {
-  if (key !== undefined || !isNoMember(target)) {
+  if (key !== undefined || !isClusterSettingArgument(target)) {
     const member = await getMember(clusterApi, target, signal);
     if (key === undefined) process.stdout.write(formatYaml(readSettings(member)));
     else printValue(readSetting(member, key));
   } else if (target === trustPasswordKey) {
     // Like LXD, prints only whether a password is set.
-    console.log(String((await clusterApi.get(secrets, trustPasswordPlace, signal)) !== undefined));
+    console.log(String((await clusterApi.get(secrets, trustPasswordSecretRef, signal)) !== undefined));
   } else {
     printValue(readClusterSetting(await clusterApi.get(clusters, { name: clusterName }, signal), target));
   }
@@ -88,7 +88,7 @@ export async function unsetFailureDomain(member: string, flags: GlobalFlags): Pr
 
 /** Applies all values in one atomic write. */
 async function changeMemberSettings(name: string, values: Values, flags: GlobalFlags): Promise<void> {
-  const change = changeForAll(values);
+  const change = memberPatchForKeys(values);
   await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>
     changeMember(clusterApi, name, () => change, signal),
   );

@@ -1,9 +1,9 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { ownFeatureLevels } from '../../api/cluster/feature-level.ts';
-import { assessHold, findHold, type UpgradeHold } from '../../api/cluster/upgrade-hold.ts';
+import { evaluateUpgradeHold, findUpgradeHold, type UpgradeHold } from '../../api/cluster/upgrade-hold.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -23,11 +23,11 @@ const finishMs = 60_000;
 /** Prints a note on standard error if the feature level is held, and the user may read that. */
 export async function printHold({ clusterApi, signal }: ClusterConnection): Promise<void> {
   const cluster = await clusterApi.get(clusters, place, signal).catch(ignoreReasons('Forbidden'));
-  const hold = findHold(cluster, (await clusterApi.list(members, {}, signal)).items);
+  const hold = findUpgradeHold(cluster, (await clusterApi.list(members, {}, signal)).items);
   if (hold === undefined) return;
   console.error(`Upgrade: ${hold.message}`);
   for (const summary of hold.waiting)
-    console.error(`  waiting for level ${hold.level}: ${plainLine(summary)}`);
+    console.error(`  waiting for level ${hold.level}: ${sanitizeLine(summary)}`);
   console.error(`  ${hold.advice}`);
 }
 
@@ -82,7 +82,7 @@ function requireUpgradedMembers(connection: ClusterConnection): Promise<UpgradeH
     const level = upgradeHold?.level ?? ownFeatureLevels.newest;
     if (level <= featureLevel) return 'finished';
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
-    const hold = assessHold(cluster, items, level);
+    const hold = evaluateUpgradeHold(cluster, items, level);
     const outdated = hold.outdated.filter((name) => !hold.offline.includes(name));
     if (outdated.length === 0) return hold;
     if (performance.now() < endMs) return undefined;

@@ -3,7 +3,7 @@ import {
   findUpgradeObstacle,
   findUpgradeRefusal,
   needsRebootCondition,
-  orderUpgrade,
+  orderMembersForUpgrade,
 } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterStatusUpgrade } from '../../api/generated/cluster.ts';
@@ -12,7 +12,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { readUpgradeWorld } from '../../runtime/read-upgrade-world.ts';
+import { readUpgradeInputs } from '../../runtime/read-upgrade-inputs.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
@@ -72,7 +72,7 @@ async function begin(
   paused: ClusterStatusUpgrade | undefined,
   { dryRun, yes }: UpgradeFlags,
 ): Promise<string | undefined> {
-  const world = await readUpgradeWorld(clusterApi, signal);
+  const world = await readUpgradeInputs(clusterApi, signal);
   const { members } = world;
   printPlan(members, paused);
   const obstacle = findUpgradeRefusal(members, true) ?? findUpgradeObstacle(world, paused?.member);
@@ -86,7 +86,7 @@ async function begin(
 
 function printPlan(members: readonly Member[], paused: ClusterStatusUpgrade | undefined): void {
   const rank = ({ metadata }: Member): number => Number(metadata.name !== paused?.member);
-  const rows = orderUpgrade(members, paused?.done ?? [])
+  const rows = orderMembersForUpgrade(members, paused?.done ?? [])
     .toSorted((a, b) => rank(a) - rank(b))
     .map(({ metadata, status = {} }) => {
       const reboot = findCondition(status, needsRebootCondition);

@@ -6,7 +6,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import { instances, instanceSets } from '../../api/generated/resources.ts';
 import { buildReplica, nameReplica } from '../../api/instance/instance-set.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { readBytes, readTextFile } from '../../documents/read-text.ts';
 import { describeHostNeeds, listHostPaths } from './describe-host-needs.ts';
@@ -56,7 +56,7 @@ export async function printCompose(
       .flatMap(listReplicas),
   ];
   const missingPaths = listHostPaths(created).filter((path) => !existsSync(path));
-  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)]) console.error(plainLine(line));
+  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)]) console.error(sanitizeLine(line));
   if (objects.some(({ kind }) => kind === secrets.kind))
     console.error(
       'The output has Secrets with the values of secrets and env_file; keep it out of version control.',

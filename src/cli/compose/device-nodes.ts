@@ -10,7 +10,7 @@ export function isDevicePath(path: string): boolean {
 }
 
 /** Reports a device of the host that the container does not get. */
-export function noteDevice(source: string, target: string, { note }: Setting): void {
+export function reportSkippedDevice(source: string, target: string, { note }: Setting): void {
   if (source !== target || !inEveryContainer.test(source))
     note(`${quote(source)} is ignored; add a device of the type unix-char, unix-block, gpu or usb`);
 }

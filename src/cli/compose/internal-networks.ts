@@ -1,10 +1,10 @@
 import type { NetworkACLSpec } from '../../api/generated/network-acl.ts';
-import type { Fields } from '../../documents/fields.ts';
+import type { MapFieldReader } from '../../documents/fields.ts';
 
 export const internalLabels = { 'muster.dev/compose-network': 'internal' } as const;
 
 /** Whether each network of the service has `internal: true`. */
-export function isInternal(service: Fields, networks: Fields): boolean {
+export function isInternal(service: MapFieldReader, networks: MapFieldReader): boolean {
   if ((service.text('network_mode') ?? '') !== '') return false;
   const isMap = service.node('networks')?.kind === 'mapping';
   const names = isMap ? service.map('networks').names() : service.textList('networks');

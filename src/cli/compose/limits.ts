@@ -1,5 +1,5 @@
 import { mebibyte } from '../../base/sizes.ts';
-import { DocumentError, type Place } from '../../documents/document-error.ts';
+import { DocumentError, type SourceLocation } from '../../documents/document-error.ts';
 
 export const maxServices = 1_000;
 /** The longest name of a service, a volume and the like. */
@@ -10,18 +10,18 @@ const maxProjectChars = 8 * mebibyte;
 // The cost of one variable. It approximates memory use, not text length: an empty variable still takes memory.
 export const variableChars = 64;
 /** The cost of a port, a mount or another item of a service's key. */
-export const itemChars = 128;
+export const itemCostChars = 128;
 /** The longest command line or quoted value. Linux limits one argument of a program to half of this. */
 const maxValueChars = mebibyte / 4;
 
 /** Counts text towards the limit of one project, and throws beyond it. */
-export type Charge = (chars: number, place: Place) => void;
+export type ChargeSizeBudget = (chars: number, place: SourceLocation) => void;
 
 /**
  * Bounds expansion: a few variables that each repeat the previous one, or a file that many services read, can reach
  * gigabytes.
  */
-export function createCharge(): Charge {
+export function createSizeBudget(): ChargeSizeBudget {
   let left = maxProjectChars;
   return (chars, place) => {
     left -= chars;
@@ -34,7 +34,7 @@ export function createCharge(): Charge {
   };
 }
 
-export function checkValueLength(chars: number, place: Place): void {
+export function checkValueLength(chars: number, place: SourceLocation): void {
   if (chars > maxValueChars)
     throw new DocumentError(place, `a value is longer than the limit of ${maxValueChars / 1024} KiB`);
 }

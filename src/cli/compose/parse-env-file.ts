@@ -1,4 +1,4 @@
-import { DocumentError, type Place } from '../../documents/document-error.ts';
+import { DocumentError, type SourceLocation } from '../../documents/document-error.ts';
 import { checkValueLength, variableChars } from './limits.ts';
 import { substitute, type Scope } from './substitute.ts';
 
@@ -116,6 +116,6 @@ function unescape(whole: string, octal?: string, digits?: string, letter = ''): 
   return digits === undefined ? (escapes.get(letter) ?? whole) : `\\${digits.slice(1)}`;
 }
 
-function placeOf({ file, line }: Cursor): Place {
+function placeOf({ file, line }: Cursor): SourceLocation {
   return { file, line };
 }

@@ -1,9 +1,9 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { explainConfig, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
-import { briefLine } from '../../base/plain-line.ts';
-import { Fields } from '../../documents/fields.ts';
+import { findConfigEntryProblem, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import type { ScalarNode } from '../../documents/node.ts';
-import { readAsKubectl, readPlain } from '../../documents/scalars.ts';
+import { readAsKubectl, parseUnquotedScalar } from '../../documents/scalars.ts';
 import { variableChars } from './limits.ts';
 import { parseEnvFile, type EnvFile } from './parse-env-file.ts';
 import { listItems, listPairs, quote, readText } from './setting.ts';
@@ -21,7 +21,7 @@ export interface Environment extends Pick<InstanceSpec, 'application' | 'config'
 
 /** Reads a service's environment. Muster's `config` takes only single-line values. */
 export async function readEnvironment(
-  service: Fields,
+  service: MapFieldReader,
   scope: Scope,
   readEnvFile: ReadEnvFile,
 ): Promise<Environment> {
@@ -57,7 +57,7 @@ export async function readEnvironment(
 
 function isVariable(name: string, value: string): boolean {
   return (
-    explainConfig([`environment.${name}`, ''], instanceConfigPrefixes) === undefined && !value.includes('\0')
+    findConfigEntryProblem([`environment.${name}`, ''], instanceConfigPrefixes) === undefined && !value.includes('\0')
   );
 }
 
@@ -69,9 +69,9 @@ function toConfig(name: string, value: string, note: (text: string) => void): Re
   // A folded YAML block ends with a newline.
   const line = value.endsWith('\n') ? value.slice(0, -1) : value;
   const key = `environment.${name}`;
-  const problem = explainConfig([key, line], instanceConfigPrefixes);
+  const problem = findConfigEntryProblem([key, line], instanceConfigPrefixes);
   if (problem !== undefined) {
-    note(`a variable is left out: ${briefLine(problem, 300)}`);
+    note(`a variable is left out: ${sanitizeAndTruncateLine(problem, 300)}`);
     return {};
   }
   if (line !== value) note(`the line break at the end of ${name} is removed`);
@@ -79,7 +79,7 @@ function toConfig(name: string, value: string, note: (text: string) => void): Re
 }
 
 /** A name without a value takes the value from the shell or `.env`. If it has none there either, it is unset. */
-function readOwnVariables(service: Fields, scope: Scope): ReadonlyMap<string, string | undefined> {
+function readOwnVariables(service: MapFieldReader, scope: Scope): ReadonlyMap<string, string | undefined> {
   const node = service.node('environment');
   const path = service.pathOf('environment');
   const pairs = node === undefined ? [] : listPairs({ node, path });
@@ -96,7 +96,7 @@ function readOwnVariables(service: Fields, scope: Scope): ReadonlyMap<string, st
 function readValue(name: string, { text, isPlain }: ScalarNode, note: (text: string) => void): string {
   if (!isPlain) return text;
   // Compose passes `True` as `true`, and applications compare with that.
-  if (typeof readPlain(text) === 'boolean') return text.toLowerCase();
+  if (typeof parseUnquotedScalar(text) === 'boolean') return text.toLowerCase();
   const theirs = readAsKubectl(text);
   if (typeof theirs === 'number' && String(theirs) !== text && !/^-?[1-9]\d{0,18}$/.test(text))
     note(`${name} stays as typed, but Compose reads it as a number and changes it; quote the value`);
@@ -109,11 +109,11 @@ interface EnvFileEntry {
   readonly isRequired: boolean;
 }
 
-function listEnvFiles(service: Fields): readonly EnvFileEntry[] {
+function listEnvFiles(service: MapFieldReader): readonly EnvFileEntry[] {
   const node = service.node('env_file');
   return (node === undefined ? [] : listItems({ node, path: service.pathOf('env_file') })).map((item) => {
     if (item.node.kind !== 'mapping') return { path: readText(item), isRaw: false, isRequired: true };
-    const entry = new Fields(item.node, item.path);
+    const entry = new MapFieldReader(item.node, item.path);
     const format = entry.text('format') ?? '';
     if (format !== '' && format !== 'raw') throw entry.problem('format', 'must be "raw", or absent');
     return {

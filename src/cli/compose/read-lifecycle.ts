@@ -1,11 +1,11 @@
-import type { Fields } from '../../documents/fields.ts';
+import type { MapFieldReader } from '../../documents/fields.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
 
 /** The maximum number of replicas of an InstanceSet. */
 const maxReplicas = 1_000;
 
-export function readReplicas(service: Fields, note: Scope['note']): number {
+export function readReplicas(service: MapFieldReader, note: Scope['note']): number {
   const deploy = service.map('deploy');
   const [fields, key] = deploy.has('replicas') ? [deploy, 'replicas'] : [service, 'scale'];
   const text = fields.text(key) ?? '1';
@@ -19,7 +19,7 @@ export function readReplicas(service: Fields, note: Scope['note']): number {
 /**
  * Returns the services that another service expects to run to completion, except those that ask to be restarted regardless.
  */
-export function listOneShots(services: Fields): ReadonlySet<string> {
+export function listOneShots(services: MapFieldReader): ReadonlySet<string> {
   const awaited = services.names().flatMap((name) => {
     const service = services.map(name);
     if (service.node('depends_on')?.kind !== 'mapping') return [];
@@ -31,7 +31,7 @@ export function listOneShots(services: Fields): ReadonlySet<string> {
   return new Set(awaited.filter((name) => services.hasKey(name) && !isAlwaysRestarted(services.map(name))));
 }
 
-function isAlwaysRestarted(service: Fields): boolean {
+function isAlwaysRestarted(service: MapFieldReader): boolean {
   const policy = service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart');
   return ['always', 'any', 'unless-stopped'].includes(policy ?? '');
 }

@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { DocumentError } from '../../documents/document-error.ts';
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { readAsKubectl } from '../../documents/scalars.ts';
 import { nameMount, toName } from '../instance/shared/docker-words.ts';
-import { isDevicePath, noteDevice } from './device-nodes.ts';
+import { isDevicePath, reportSkippedDevice } from './device-nodes.ts';
 import {
   listItems,
-  listOtherKeys,
+  listUnhandledKeys,
   listTexts,
   quote,
   readText,
@@ -40,7 +40,7 @@ export function readVolumes(setting: Setting): void {
   for (const item of listItems(setting)) {
     const given =
       item.node.kind === 'mapping'
-        ? readLongMount(new Fields(item.node, item.path))
+        ? readLongMount(new MapFieldReader(item.node, item.path))
         : readShortMount(readText(item));
     const mount = given.type === 'volume' ? resolveVolume(given, setting) : given;
     if (mount.type === 'tmpfs') addTmpfs(mount, setting);
@@ -68,7 +68,7 @@ export function readShmSize(setting: Setting): void {
 export function readFileMounts(section: 'configs' | 'secrets'): Rule {
   return (setting) => {
     for (const item of listItems(setting)) {
-      const entry = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
+      const entry = item.node.kind === 'mapping' ? new MapFieldReader(item.node, item.path) : undefined;
       const name = entry?.requireText('source') ?? readText(item);
       const file = setting.project.fields.map(section).map(name).text('file');
       const target = posix.resolve(
@@ -80,20 +80,20 @@ export function readFileMounts(section: 'configs' | 'secrets'): Rule {
           `${quote(name)} is ignored: only one with a "file" in ${section} can be mounted${section === 'secrets' ? '; others need a value, and all of the service directly in /run/secrets' : ''}`,
         );
       else addBind({ source: file, target, options: ['ro'] }, setting, true);
-      for (const key of entry === undefined ? [] : listOtherKeys(entry, ['source', 'target']))
+      for (const key of entry === undefined ? [] : listUnhandledKeys(entry, ['source', 'target']))
         setting.note(`${key} is not supported; as in Compose, the file keeps its owner and mode`);
     }
   };
 }
 
 /** Returns the mount that a volume of the local driver represents, if its `driver_opts` name a directory or a tmpfs. */
-export function findLocalMount(volume: Fields): Omit<Mount, 'target'> | undefined {
+export function findLocalMount(volume: MapFieldReader): Omit<Mount, 'target'> | undefined {
   const driver = volume.map('driver_opts');
-  const isPlain = listOtherKeys(volume, ['driver', 'driver_opts', 'name']).length === 0;
+  const isPlain = listUnhandledKeys(volume, ['driver', 'driver_opts', 'name']).length === 0;
   if (
     !isPlain ||
     (volume.text('driver') ?? 'local') !== 'local' ||
-    listOtherKeys(driver, ['device', 'o', 'type']).length > 0
+    listUnhandledKeys(driver, ['device', 'o', 'type']).length > 0
   )
     return undefined;
   const source = driver.text('device') ?? '';
@@ -119,7 +119,7 @@ function readShortMount(text: string): Mount {
   return { type: /^[./~]/.test(source) ? 'bind' : 'volume', source, target, options: options.split(',') };
 }
 
-function readLongMount(mount: Fields): Mount {
+function readLongMount(mount: MapFieldReader): Mount {
   const bind = mount.map('bind');
   const tmpfs = mount.map('tmpfs');
   const source = mount.text('source') ?? '';
@@ -128,20 +128,20 @@ function readLongMount(mount: Fields): Mount {
     ...[mount.text('consistency'), bind.text('propagation'), bind.text('selinux')].filter(
       (word) => word !== undefined,
     ),
-    ...listOtherKeys(tmpfs, []).map(
+    ...listUnhandledKeys(tmpfs, []).map(
       (key) => `${key}=${key === 'mode' ? readMode(tmpfs) : tmpfs.requireText(key)}`,
     ),
     // `create_host_path` gets no note here: a missing source is never created, which the command reports once for all mounts.
-    ...listOtherKeys(bind, ['create_host_path', 'propagation', 'selinux']).map((key) => `bind.${key}`),
-    ...listOtherKeys(mount.map('volume'), ['nocopy']).map((key) => `volume.${key}`),
-    ...listOtherKeys(mount.map('image'), []).map((key) => `image.${key}`),
+    ...listUnhandledKeys(bind, ['create_host_path', 'propagation', 'selinux']).map((key) => `bind.${key}`),
+    ...listUnhandledKeys(mount.map('volume'), ['nocopy']).map((key) => `volume.${key}`),
+    ...listUnhandledKeys(mount.map('image'), []).map((key) => `image.${key}`),
   ];
   const type = mount.text('type') ?? (/^[./~]/.test(source) ? 'bind' : 'volume');
   return { type, source, target: mount.requireText('target'), options };
 }
 
 /** In the long syntax the mode is a YAML number, which is octal only with a leading zero. */
-export function readMode(tmpfs: Fields): string {
+export function readMode(tmpfs: MapFieldReader): string {
   const mode = readAsKubectl(tmpfs.requireText('mode'));
   return typeof mode === 'number' ? mode.toString(8).padStart(3, '0') : tmpfs.requireText('mode');
 }
@@ -164,7 +164,7 @@ function addBind(
   if (source.length > 4_096)
     throw new DocumentError(setting.node, `${setting.path} has a path of more than 4096 characters`);
   if (isDevicePath(source)) {
-    noteDevice(source, posix.resolve('/', target), setting);
+    reportSkippedDevice(source, posix.resolve('/', target), setting);
     return;
   }
   const isReadOnly = readsOnly(options);

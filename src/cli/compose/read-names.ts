@@ -1,4 +1,4 @@
-import type { Fields } from '../../documents/fields.ts';
+import type { MapFieldReader } from '../../documents/fields.ts';
 import { toName } from '../instance/shared/docker-words.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
@@ -14,7 +14,7 @@ export function nameInstance(service: string): string {
 }
 
 /** Returns the aliases that `links` such as `db:database` give to each service. */
-export function listLinkAliases(services: Fields): ReadonlyMap<string, readonly string[]> {
+export function listLinkAliases(services: MapFieldReader): ReadonlyMap<string, readonly string[]> {
   const links = services.names().flatMap((name) => services.map(name).textList('links'));
   const byService = Map.groupBy(
     links.map((link) => link.split(':')),
@@ -28,7 +28,7 @@ export function listLinkAliases(services: Fields): ReadonlyMap<string, readonly 
 /** Returns the names by which other services reach this one in Docker, besides the name of its instance. */
 export function readDnsAliases(
   name: string,
-  service: Fields,
+  service: MapFieldReader,
   linked: readonly string[],
   note: Scope['note'],
 ): string[] {
@@ -52,7 +52,7 @@ export function readDnsAliases(
   return aliases;
 }
 
-function listNetworkAliases(service: Fields): readonly string[] {
+function listNetworkAliases(service: MapFieldReader): readonly string[] {
   if (service.node('networks')?.kind !== 'mapping') return [];
   const networks = service.map('networks');
   return networks.names().flatMap((network) => networks.map(network).textList('aliases'));

@@ -1,6 +1,6 @@
-import { Fields } from '../../documents/fields.ts';
-import { publishForm, readPublish } from '../instance/shared/docker-words.ts';
-import { listItems, listOtherKeys, quote, readText, type Setting } from './setting.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
+import { publishFlagSyntax, parsePublishFlag } from '../instance/shared/docker-words.ts';
+import { listItems, listUnhandledKeys, quote, readText, type Setting } from './setting.ts';
 
 interface Port {
   readonly address: string;
@@ -15,7 +15,7 @@ export function readPorts(setting: Setting): void {
   for (const item of listItems(setting)) {
     const port =
       item.node.kind === 'mapping'
-        ? readLongPort(new Fields(item.node, item.path), setting)
+        ? readLongPort(new MapFieldReader(item.node, item.path), setting)
         : readShortPort(readText(item));
     publish(port, setting);
   }
@@ -29,9 +29,9 @@ function readShortPort(text: string): Port {
   return { address: parts.join(':'), published, target, protocol: protocol.join('/') };
 }
 
-function readLongPort(port: Fields, { note }: Setting): Port {
+function readLongPort(port: MapFieldReader, { note }: Setting): Port {
   // A port's `mode` is ignored: without Docker Swarm, both `host` and `ingress` publish the port on the host.
-  for (const key of listOtherKeys(port, ['host_ip', 'mode', 'protocol', 'published', 'target']))
+  for (const key of listUnhandledKeys(port, ['host_ip', 'mode', 'protocol', 'published', 'target']))
     note(`${key} is not supported; the port is published without it`);
   const [address = '', published = '', protocol = ''] = ['host_ip', 'published', 'protocol'].map((key) =>
     port.text(key),
@@ -42,15 +42,15 @@ function readLongPort(port: Fields, { note }: Setting): Port {
 function publish({ address, published, target, protocol }: Port, { spec, note }: Setting): void {
   if (published === '' || published === '0') {
     note(
-      `${/^\d+$/.test(target) ? target : quote(target)} is ignored: Muster does not choose a host port; write ${publishForm}`,
+      `${/^\d+$/.test(target) ? target : quote(target)} is ignored: Muster does not choose a host port; write ${publishFlagSyntax}`,
     );
     return;
   }
   const host = /^[^[].*:/.test(address) ? `[${address}]` : address;
   const text = `${host && `${host.toLowerCase()}:`}${published}:${target}${protocol && `/${protocol.toLowerCase()}`}`;
-  const device = readPublish(text);
+  const device = parsePublishFlag(text);
   const count = countPorts(published);
-  if (device === undefined) note(`${quote(text)} is ignored; write ${publishForm}`);
+  if (device === undefined) note(`${quote(text)} is ignored; write ${publishFlagSyntax}`);
   else if (count < 1 || count > maxRangePorts || ![1, count].includes(countPorts(target)))
     note(`${quote(text)} is ignored; both ranges must have the same length, of up to ${maxRangePorts} ports`);
   else (spec.devices ??= {})[device[0]] = device[1];

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { secrets, type Secret } from '../../api/builtin.ts';
 import type { InstanceFile } from '../../api/generated/instance.ts';
 import { mebibyte } from '../../base/sizes.ts';
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { toName } from '../instance/shared/docker-words.ts';
 import { readFileMounts, readMode } from './read-mounts.ts';
 import { listItems, quote, readText, type Setting } from './setting.ts';
@@ -41,7 +41,7 @@ export async function readSecrets(
   const created: Secret[] = [];
   const notes: string[] = [];
   for (const item of listItems(setting)) {
-    const entry = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
+    const entry = item.node.kind === 'mapping' ? new MapFieldReader(item.node, item.path) : undefined;
     const source = entry?.requireText('source') ?? readText(item);
     const name = toName(source);
     const declared = project.fields.map('secrets').map(source);
@@ -67,7 +67,7 @@ export async function readSecrets(
 }
 
 async function readContent(
-  declared: Fields,
+  declared: MapFieldReader,
   { lookUp }: Scope,
   readFile: ReadSecretFile,
 ): Promise<Buffer | 'external' | undefined> {
@@ -81,7 +81,7 @@ async function readContent(
   return content !== undefined && content.length <= mebibyte ? content : undefined;
 }
 
-function readAccess(entry: Fields | undefined): Pick<InstanceFile, 'gid' | 'mode' | 'uid'> {
+function readAccess(entry: MapFieldReader | undefined): Pick<InstanceFile, 'gid' | 'mode' | 'uid'> {
   const mode = entry?.has('mode') === true ? readMode(entry) : '0444';
   if (entry !== undefined && !/^0?[0-7]{3}$/.test(mode))
     throw entry.problem('mode', 'must be an octal mode, such as 0440');

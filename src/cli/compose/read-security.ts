@@ -1,5 +1,5 @@
 import { capabilityNames, withheldCapabilities } from '../../api/instance/capabilities.ts';
-import { findClosestWord } from '../../base/name-known.ts';
+import { findClosestWord } from '../../base/suggest-valid-values.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
 import { listPairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
 

@@ -1,8 +1,8 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
-import { noteDevice } from './device-nodes.ts';
-import { checkValueLength, itemChars } from './limits.ts';
+import { reportSkippedDevice } from './device-nodes.ts';
+import { checkValueLength, itemCostChars } from './limits.ts';
 import { readFileMounts, readShmSize, readTmpfs, readVolumes } from './read-mounts.ts';
 import { readPorts } from './read-ports.ts';
 import { readExtraHosts, readNameServers, readSearchDomains } from './read-resolver.ts';
@@ -10,7 +10,7 @@ import { readRestart } from './read-restart.ts';
 import { readCapabilities, readSecurityOptions, readSysctls } from './read-security.ts';
 import {
   listItems,
-  listOtherKeys,
+  listUnhandledKeys,
   listPairs,
   listTexts,
   quote,
@@ -25,8 +25,8 @@ import type { Scope } from './substitute.ts';
 import { readSeconds, readSize } from './units.ts';
 import { nameInstance } from './read-names.ts';
 
-export const noBuilds = 'Muster does not build images: push the image to a registry, and set "image"';
-export const oneNetwork =
+export const buildUnsupportedMessage = 'Muster does not build images: push the image to a registry, and set "image"';
+export const singleNetworkMessage =
   'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
 
 const maxDependencies = 16;
@@ -143,7 +143,7 @@ const rules: ReadonlyMap<string, Rule> = new Map([
 
 /** Translates the keys that need neither files nor other services, and reports those that have no rule. */
 export function translateService(
-  service: Fields,
+  service: MapFieldReader,
   project: Project,
   { note, charge }: Scope,
   isOneShot: boolean,
@@ -155,7 +155,7 @@ export function translateService(
     const path = service.pathOf(key);
     if (node === undefined) continue;
     if (node.kind !== 'scalar')
-      charge(itemChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
+      charge(itemCostChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
     rule({ node, path, project, spec, isOneShot, note: (text) => note(path, text) });
   }
   for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
@@ -164,10 +164,10 @@ export function translateService(
 
 /** Flattens nested keys only as deep as there are rules for them. */
 function flatten(
-  fields: Fields,
+  fields: MapFieldReader,
   prefix: string,
 ): readonly (readonly [string, Setting['node'] | undefined])[] {
-  return listOtherKeys(fields, []).flatMap((name) => {
+  return listUnhandledKeys(fields, []).flatMap((name) => {
     const key = `${prefix}${name}`;
     const hasRulesBelow = rules.keys().some((known) => known.startsWith(`${key}.`));
     return hasRulesBelow ? flatten(fields.map(name), `${key}.`) : [[key, fields.node(name)] as const];
@@ -240,17 +240,17 @@ function readHealthcheck(setting: Setting): void {
 
 function readDevices(setting: Setting): void {
   for (const item of listItems(setting)) {
-    const long = item.node.kind === 'mapping' ? new Fields(item.node, item.path) : undefined;
+    const long = item.node.kind === 'mapping' ? new MapFieldReader(item.node, item.path) : undefined;
     const [source = '', target = source] = long
       ? [long.requireText('source'), long.text('target')]
       : readText(item).split(':');
-    noteDevice(source, target, setting);
+    reportSkippedDevice(source, target, setting);
   }
 }
 
 function readDependencies(setting: Setting): void {
   const { node, path, note, project, spec } = setting;
-  const services = node.kind === 'mapping' ? new Fields(node, path) : undefined;
+  const services = node.kind === 'mapping' ? new MapFieldReader(node, path) : undefined;
   const names = (services?.names() ?? listTexts(setting)).filter((name) => {
     const options = services?.map(name);
     if (options?.flag('restart') === true) note(`this service is not restarted with ${name}`);
@@ -264,9 +264,9 @@ function readDependencies(setting: Setting): void {
 }
 
 function readNetworks({ node, path, note }: Setting): void {
-  note(oneNetwork);
+  note(singleNetworkMessage);
   if (node.kind !== 'mapping') return;
-  const networks = new Fields(node, path);
+  const networks = new MapFieldReader(node, path);
   for (const name of networks.names())
-    for (const key of listOtherKeys(networks.map(name), ['aliases'])) note(`${key} is not supported`);
+    for (const key of listUnhandledKeys(networks.map(name), ['aliases'])) note(`${key} is not supported`);
 }

@@ -1,13 +1,13 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { DocumentError } from '../../documents/document-error.ts';
-import type { Fields } from '../../documents/fields.ts';
+import type { MapFieldReader } from '../../documents/fields.ts';
 import { isNull, type ScalarNode, type YamlNode } from '../../documents/node.ts';
 import { readBoolean } from '../../documents/scalars.ts';
 
 export interface Project {
   /** The top level of the Compose file. */
-  readonly fields: Fields;
+  readonly fields: MapFieldReader;
   /** The absolute path of the directory against which the Compose file's relative paths are resolved. */
   readonly directory: string;
   /** The directory that `~` expands to. */
@@ -61,7 +61,7 @@ export function listPairs({ node, path }: Value): readonly (readonly [string, Sc
   if (node.kind === 'mapping') {
     return [...node.entries].map(([name, { value }]) => {
       if (value.kind !== 'scalar')
-        throw new DocumentError(value, `${path}.${briefLine(name, 80)} must be a string`);
+        throw new DocumentError(value, `${path}.${sanitizeAndTruncateLine(name, 80)} must be a string`);
       return [name, isNull(value) ? undefined : value];
     });
   }
@@ -72,7 +72,7 @@ export function listPairs({ node, path }: Value): readonly (readonly [string, Sc
 }
 
 /** Returns the keys that have a value, except extensions and those that the caller handles. */
-export function listOtherKeys(fields: Fields, handled: readonly string[]): readonly string[] {
+export function listUnhandledKeys(fields: MapFieldReader, handled: readonly string[]): readonly string[] {
   return fields
     .names()
     .filter((name) => !handled.includes(name) && !name.startsWith('x-') && fields.has(name));
@@ -80,5 +80,5 @@ export function listOtherKeys(fields: Fields, handled: readonly string[]): reado
 
 /** Quotes a user's value for a note. */
 export function quote(text: string): string {
-  return JSON.stringify(briefLine(text, 200));
+  return JSON.stringify(sanitizeAndTruncateLine(text, 200));
 }

@@ -1,21 +1,21 @@
-import { briefLine } from '../../base/plain-line.ts';
-import { DocumentError, type Place } from '../../documents/document-error.ts';
-import { maxDefaultDepth, type Charge } from './limits.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
+import { DocumentError, type SourceLocation } from '../../documents/document-error.ts';
+import { maxDefaultDepth, type ChargeSizeBudget } from './limits.ts';
 
 export interface Scope {
   readonly lookUp: (name: string) => string | undefined;
-  readonly charge: Charge;
+  readonly charge: ChargeSizeBudget;
   /** Reports what Compose warns about. `key` is a path in the Compose file, or a file and a line. */
   readonly note: (key: string, text: string) => void;
 }
 
-export interface Site extends Place {
+export interface ValueLocation extends SourceLocation {
   /** The key that notes to the user name as the location of the value. */
   readonly key: string;
 }
 
 /** Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and the other forms of the Compose specification. */
-export function substitute(text: string, scope: Scope, site: Site, depth = 0): string {
+export function substitute(text: string, scope: Scope, site: ValueLocation, depth = 0): string {
   if (depth > maxDefaultDepth)
     throw new DocumentError(site, `variables are nested more than ${maxDefaultDepth} levels deep`);
   const references = /\$(?:(\$)|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?])|\{)/g;
@@ -60,15 +60,15 @@ interface Reference {
   readonly fill: () => string;
 }
 
-function resolve({ name, operator, fill }: Reference, scope: Scope, site: Site): string {
+function resolve({ name, operator, fill }: Reference, scope: Scope, site: ValueLocation): string {
   const found = scope.lookUp(name);
   const value = operator.startsWith(':') && found === '' ? undefined : found;
   if (operator.endsWith('+')) return value === undefined ? '' : fill();
   if (value !== undefined) return value;
   if (operator.endsWith('-')) return fill();
-  const problem = `the variable ${briefLine(name, 80)} is ${found === '' ? 'empty' : 'not set'}`;
+  const problem = `the variable ${sanitizeAndTruncateLine(name, 80)} is ${found === '' ? 'empty' : 'not set'}`;
   if (operator.endsWith('?'))
-    throw new DocumentError(site, `${problem}: ${briefLine(fill(), 200) || 'set it, for example in .env'}`);
+    throw new DocumentError(site, `${problem}: ${sanitizeAndTruncateLine(fill(), 200) || 'set it, for example in .env'}`);
   scope.note(site.key, `${problem}; using an empty string`);
   return '';
 }

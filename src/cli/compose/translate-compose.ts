@@ -14,15 +14,15 @@ import {
   storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { nameRemoteImage } from '../../api/image/remote-word.ts';
+import { nameRemoteImage } from '../../api/image/remote-image-ref.ts';
 import { DocumentError } from '../../documents/document-error.ts';
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
 import { toName } from '../instance/shared/docker-words.ts';
 import { checkKeys, refuseVersion1 } from './check-keys.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
-import { createCharge, itemChars, maxServices } from './limits.ts';
+import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
 import { createNotes } from './notes.ts';
 import { parseEnvFile } from './parse-env-file.ts';
 import { readEnvironment, type Environment, type ReadEnvFile } from './read-environment.ts';
@@ -30,8 +30,8 @@ import { listOneShots, readReplicas } from './read-lifecycle.ts';
 import { findLocalMount } from './read-mounts.ts';
 import { listLinkAliases, maxAliases, nameInstance, readDnsAliases } from './read-names.ts';
 import { buildSecret, readSecrets, type ReadSecretFile } from './read-secrets.ts';
-import { noBuilds, oneNetwork, translateService } from './service-keys.ts';
-import { listOtherKeys, quote, type Project } from './setting.ts';
+import { buildUnsupportedMessage, singleNetworkMessage, translateService } from './service-keys.ts';
+import { listUnhandledKeys, quote, type Project } from './setting.ts';
 import { substitute, type Scope } from './substitute.ts';
 
 export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
@@ -47,7 +47,7 @@ export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
 
 type ComposedObject = Image | ImageRemote | Instance | InstanceSet | NetworkACL | Secret | StorageVolume;
 
-export interface Composition {
+export interface ComposeTranslation {
   /** The objects to create, in dependency order. */
   readonly objects: readonly ComposedObject[];
   /** Each note starts with the keys that it concerns. */
@@ -67,14 +67,14 @@ const projectLabel = 'app.kubernetes.io/part-of';
 const maxSetNameChars = 59;
 
 /** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */
-export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<Composition> {
+export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<ComposeTranslation> {
   refuseVersion1(document);
   if (document.kind === 'mapping') checkKeys(document);
   if (childOf(document, 'services')?.kind !== 'mapping')
     throw new DocumentError({ file: document.file }, 'it has no services, so it is not a Compose file');
   const notes = createNotes();
-  const { scope, name } = await readVariables(new Fields(document), options, notes.add);
-  const fields = new Fields(interpolate(document, scope));
+  const { scope, name } = await readVariables(new MapFieldReader(document), options, notes.add);
+  const fields = new MapFieldReader(interpolate(document, scope));
   const services = fields.map('services');
   if (services.names().length > maxServices)
     throw fields.problem('services', `has more than the limit of ${maxServices}`);
@@ -100,13 +100,13 @@ export async function translateCompose(document: YamlNode, options: ComposeOptio
 
 /** Returns the variables of the shell and of `.env`, and the project's name, which is a variable too. */
 async function readVariables(
-  fields: Fields,
+  fields: MapFieldReader,
   { variables, readEnvFile, directory }: ComposeOptions,
   note: Scope['note'],
 ): Promise<{ readonly scope: Scope; readonly name: string }> {
   const ofShell = new Map(Object.entries(variables));
   const ofFile = new Map<string, string>();
-  const shell: Scope = { lookUp: (name) => ofShell.get(name), charge: createCharge(), note };
+  const shell: Scope = { lookUp: (name) => ofShell.get(name), charge: createSizeBudget(), note };
   const file = await readEnvFile('.env');
   if (file !== undefined) parseEnvFile(file, shell, ofFile);
   const scope: Scope = { ...shell, lookUp: (name) => ofShell.get(name) ?? ofFile.get(name) };
@@ -122,10 +122,10 @@ async function readVariables(
   return { scope, name };
 }
 
-function noteTopLevel(fields: Fields, note: Scope['note']): void {
+function noteTopLevel(fields: MapFieldReader, note: Scope['note']): void {
   const sections = ['configs', 'networks', 'secrets', 'services', 'volumes'];
-  for (const key of listOtherKeys(fields, [...sections, 'name', 'version'])) note(key, 'is not supported');
-  if (fields.has('networks')) note('networks', oneNetwork);
+  for (const key of listUnhandledKeys(fields, [...sections, 'name', 'version'])) note(key, 'is not supported');
+  if (fields.has('networks')) note('networks', singleNetworkMessage);
   for (const section of ['configs', 'networks', 'secrets'].map((key) => fields.map(key))) {
     for (const entry of section.names().map((name) => section.map(name))) {
       const handled = [
@@ -135,7 +135,7 @@ function noteTopLevel(fields: Fields, note: Scope['note']): void {
         ...(entry.text('driver') === 'bridge' ? ['driver'] : []),
         ...(section.path === 'secrets' ? ['environment', 'external'] : []),
       ];
-      for (const key of listOtherKeys(entry, handled)) note(entry.pathOf(key), 'is not supported');
+      for (const key of listUnhandledKeys(entry, handled)) note(entry.pathOf(key), 'is not supported');
     }
   }
 }
@@ -149,7 +149,7 @@ function putInNamespace(object: ComposedObject, { namespace }: ComposeOptions): 
 function addObjects(
   objects: Map<string, ComposedObject>,
   added: readonly ComposedObject[],
-  parent: Fields,
+  parent: MapFieldReader,
   name: string,
 ): void {
   for (const object of added) {
@@ -165,7 +165,7 @@ function addObjects(
 
 async function buildService(
   name: string,
-  service: Fields,
+  service: MapFieldReader,
   translation: Translation,
 ): Promise<readonly ComposedObject[]> {
   const { scope, labels, options } = translation;
@@ -202,7 +202,7 @@ async function buildService(
 /** Returns an Instance or an InstanceSet, after the ACL that it needs. */
 function buildWorkload(
   name: string,
-  service: Fields,
+  service: MapFieldReader,
   given: InstanceSpec,
   { labels: ofProject, project, scope }: Translation,
 ): readonly ComposedObject[] {
@@ -221,7 +221,7 @@ function buildWorkload(
   if (replicas === 1) return [...acls, { ...headOf(instances, name), metadata: { name, labels }, spec }];
   // Each replica needs its own grants.
   scope.charge(
-    replicas * (itemChars + JSON.stringify([spec.devices, spec.linux]).length),
+    replicas * (itemCostChars + JSON.stringify([spec.devices, spec.linux]).length),
     service.placeOf('image'),
   );
   const dnsAliases = [name, ...(spec.dnsAliases ?? [])];
@@ -245,7 +245,7 @@ function withoutPorts(spec: InstanceSpec, note: () => void): InstanceSpec {
   return { ...spec, devices: Object.fromEntries(kept) };
 }
 
-function explainSkipping(service: Fields, { lookUp, note }: Scope): string | undefined {
+function explainSkipping(service: MapFieldReader, { lookUp, note }: Scope): string | undefined {
   const profiles = service.textList('profiles');
   const active = lookUp('COMPOSE_PROFILES')?.split(',') ?? [];
   if (profiles.length > 0 && !active.some((one) => one === '*' || profiles.includes(one.trim())))
@@ -253,7 +253,7 @@ function explainSkipping(service: Fields, { lookUp, note }: Scope): string | und
   const image = service.text('image') ?? '';
   if (image.length <= 253 && /^[a-z0-9](?:[\w.+:@/-]*\w)?$/i.test(image)) return undefined;
   if (image !== '') return `${quote(image)} is not a valid image name`;
-  if (service.has('build')) note(service.pathOf('build'), noBuilds);
+  if (service.has('build')) note(service.pathOf('build'), buildUnsupportedMessage);
   for (const key of ['extends', 'provider'])
     if (service.has(key)) note(service.pathOf(key), 'is not supported');
   return 'it has no image';
@@ -261,7 +261,7 @@ function explainSkipping(service: Fields, { lookUp, note }: Scope): string | und
 
 async function buildSpec(
   name: string,
-  service: Fields,
+  service: MapFieldReader,
   translation: Translation,
 ): Promise<{ readonly spec: InstanceSpec; readonly created: readonly Secret[] }> {
   const { project, scope, options, linkAliases } = translation;
@@ -294,7 +294,7 @@ async function buildSpec(
 
 /** An instance would wait forever for a service that does not become an object. */
 function dropSkippedDependencies(
-  service: Fields,
+  service: MapFieldReader,
   { boot }: InstanceSpec,
   { project, scope }: Translation,
 ): void {
@@ -315,7 +315,7 @@ function dropSkippedDependencies(
 /** Returns the Secrets for `secrets` and `env_file`, and references them in the spec. */
 async function addSecrets(
   name: string,
-  service: Fields,
+  service: MapFieldReader,
   { spec, ofFiles }: Pick<Environment, 'ofFiles'> & { readonly spec: InstanceSpec },
   { project, scope, options }: Translation,
 ): Promise<readonly Secret[]> {
@@ -337,13 +337,13 @@ function splitImage(image: string): { readonly host?: string; readonly alias: st
 
 function buildVolume(
   name: string,
-  volume: Fields,
+  volume: MapFieldReader,
   { scope, options }: Translation,
 ): readonly StorageVolume[] {
   if (findLocalMount(volume) !== undefined) return [];
   const external = volume.node('external');
   const isExternal = external?.kind === 'mapping' || volume.flag('external') === true;
-  for (const key of listOtherKeys(volume, [
+  for (const key of listUnhandledKeys(volume, [
     'external',
     'name',
     ...(volume.text('driver') === 'local' ? ['driver'] : []),

@@ -4,15 +4,15 @@ import { describeError } from '../../base/describe-error.ts';
 import { checkHostSettings } from '../../base/host-checks/check-host-settings.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, type Finding } from './finding.ts';
-import { evaluateCluster, quorumHelp, type ClusterReading } from './evaluate-cluster.ts';
+import { evaluateCluster, quorumHelp, type ClusterFacts } from './evaluate-cluster.ts';
 import { evaluateHostChecks } from './evaluate-host-checks.ts';
 import { evaluateHost, evaluateDatabaseHost } from './evaluate-host.ts';
 import { evaluateSecureBoot, readSecureBootTemplate } from './evaluate-secure-boot.ts';
 import { isNoQuorum, readCluster } from './read-cluster.ts';
 import { readHost, readLocalSettings } from './read-host.ts';
-import { chooseMembers, tryVm, vmTrialMs } from './try-vm.ts';
+import { chooseMembers, runVmSmokeTest, vmSmokeTestTimeoutMs } from './run-vm-smoke-test.ts';
 import { NoClusterNamed } from '../shared/kubeconfig-files.ts';
-import { formatWhole } from '../shared/output.ts';
+import { formatJsonOrYaml } from '../shared/output.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 
@@ -26,10 +26,10 @@ interface DoctorFlags extends GlobalFlags {
 }
 
 /** Reports the problems of this host and the cluster, with fixes. The exit code gives the worst severity. */
-export async function examine(flags: DoctorFlags): Promise<void> {
+export async function runDoctor(flags: DoctorFlags): Promise<void> {
   const findings = await listFindings(flags);
   const { output } = flags;
-  process.stdout.write(output === 'table' ? formatFindings(findings) : formatWhole({ findings }, output));
+  process.stdout.write(output === 'table' ? formatFindings(findings) : formatJsonOrYaml({ findings }, output));
   process.exitCode = exitCodeOf(findings);
 }
 
@@ -54,7 +54,7 @@ export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<
 async function examineCluster({
   kubeconfig,
 }: GlobalFlags): Promise<
-  Pick<ClusterReading, 'instances' | 'members'> & { readonly findings: readonly Finding[] }
+  Pick<ClusterFacts, 'instances' | 'members'> & { readonly findings: readonly Finding[] }
 > {
   try {
     const reading = await withCluster(kubeconfig, readCluster, timeoutMs);
@@ -66,7 +66,7 @@ async function examineCluster({
 
 async function examineVm(
   { bios, kubeconfig }: Omit<DoctorFlags, 'output'>,
-  members: ClusterReading['members'],
+  members: ClusterFacts['members'],
   ownName: string | undefined,
 ): Promise<readonly Finding[]> {
   if (members.length === 0)
@@ -81,8 +81,8 @@ async function examineVm(
   const chosen = chooseMembers(withoutWitnesses(members), ownName);
   return await withCluster(
     kubeconfig,
-    (connection) => tryVm(connection, chosen, bios === true ? 'BIOS' : 'UEFI', interrupt.signal),
-    vmTrialMs,
+    (connection) => runVmSmokeTest(connection, chosen, bios === true ? 'BIOS' : 'UEFI', interrupt.signal),
+    vmSmokeTestTimeoutMs,
   );
 }
 

@@ -1,13 +1,13 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
 import { withoutWitnesses } from '../../api/cluster/witness.ts';
-import { findCondition, type Conditioned, clockCondition, degradedCondition } from '../../api/conditions.ts';
+import { findCondition, type ObjectWithConditions, clockCondition, degradedCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { mayHideStrays, straysCondition } from '../../api/healing/strays.ts';
+import { mayHaveUnreportedStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
@@ -27,10 +27,10 @@ import { evaluateEncryption } from './evaluate-encryption.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateHold } from './evaluate-maintenance.ts';
+import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateFeatureLevelHold } from './evaluate-maintenance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 
-export interface ClusterReading {
+export interface ClusterFacts {
   readonly sets?: readonly InstanceSet[];
   /** The member that responded has no quorum, so all objects may be stale. */
   readonly lacksQuorum?: boolean;
@@ -44,7 +44,7 @@ export interface ClusterReading {
   readonly replicators?: readonly Replicator[];
   readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
   /** Pools, networks, images, links, Git repositories, and the volumes that are not ready. */
-  readonly others: readonly Conditioned[];
+  readonly others: readonly ObjectWithConditions[];
   /** Each reachable member's clock minus this host's, by name. */
   readonly clockSkewMs: ReadonlyMap<string, number>;
   /** The members that are unreachable from this host, with the reason. */
@@ -57,7 +57,7 @@ const namedAtMost = 10;
 export const quorumHelp =
   'start the voters that are down, or fix the network between them; if they are permanently lost: musterd cluster recover-from-quorum-loss';
 
-export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
+export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
   if (reading.lacksQuorum === true) return evaluateWithoutQuorum(reading);
   const findings = [
     evaluateQuorum(reading),
@@ -78,7 +78,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
     ...[...reading.instances, ...(reading.sets ?? [])].flatMap(evaluateSurvivable),
     ...evaluateTrash(reading.cluster),
-    ...evaluateHold(reading.cluster, reading.members),
+    ...evaluateFeatureLevelHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),
   ];
@@ -86,7 +86,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
 }
 
 /** Ignores the objects' status, which predates the loss of quorum and may look healthy. */
-function evaluateWithoutQuorum({ members, unreachable }: ClusterReading): readonly Finding[] {
+function evaluateWithoutQuorum({ members, unreachable }: ClusterFacts): readonly Finding[] {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const names = voters.map(({ metadata }) => metadata.name).join(', ');
   return [
@@ -102,7 +102,7 @@ function evaluateWithoutQuorum({ members, unreachable }: ClusterReading): readon
   ];
 }
 
-function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
+function evaluateQuorum({ cluster, members }: ClusterFacts): Finding {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const online = voters.filter((voter) => !isMemberOffline(voter));
   const leader = cluster?.status?.leader;
@@ -118,7 +118,7 @@ function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
 }
 
 /** Reports a CA rotation in progress: the members that missed it, and the steps that need an administrator. */
-function evaluateAuthority({ cluster, members }: ClusterReading): readonly Finding[] {
+function evaluateAuthority({ cluster, members }: ClusterFacts): readonly Finding[] {
   const missed = members.flatMap(({ metadata: { name }, status }) => {
     const said = findCondition(status, memberRotationCondition);
     return said?.reason === 'Missed'
@@ -140,13 +140,13 @@ const rotationHelp: ReadonlyMap<string, string> = new Map([
   ['Returning', 'the rotation continues when all online members have confirmed'],
 ]);
 
-function evaluateAcme({ cluster }: ClusterReading): readonly Finding[] {
+function evaluateAcme({ cluster }: ClusterFacts): readonly Finding[] {
   const condition = findCondition(cluster?.status, 'ACMECertificateIssued');
   if (condition?.status !== 'False') return [];
   return [warning('ACME', condition.message, 'kubectl describe cluster cluster')];
 }
 
-function evaluateMember({ metadata: { name }, status }: Member, reading: ClusterReading): Finding {
+function evaluateMember({ metadata: { name }, status }: Member, reading: ClusterFacts): Finding {
   const subject = `member ${name}`;
   const state = status?.state ?? 'Unknown';
   const problem = reading.unreachable.get(name);
@@ -199,7 +199,7 @@ function evaluateAddresses({ metadata: { name }, status }: Member): readonly Fin
 function evaluateStrays(member: Member): readonly Finding[] {
   const { name } = member.metadata;
   const condition = findCondition(member.status, straysCondition);
-  if (mayHideStrays(member)) {
+  if (mayHaveUnreportedStrays(member)) {
     const problem = 'new instances wait until it has listed its instances after the recovery of the database';
     return [warning(`member ${name}`, problem, `start it, or kubectl delete member ${name}`)];
   }
@@ -227,17 +227,17 @@ function warnOf(object: KubernetesObject, message: string): Finding {
 }
 
 /** Checks Healthy, because a pool that is read-only or nearly full is still Ready. */
-function evaluateHealth(object: Conditioned): readonly Finding[] {
+function evaluateHealth(object: ObjectWithConditions): readonly Finding[] {
   const condition = findCondition(object.status, 'Healthy');
   return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
 }
 
 /** Reports the objects that are not ready, and every other problem that the page lists and no earlier finding names. */
 function evaluateObjects(
-  { instances, members, others, sets = [] }: ClusterReading,
+  { instances, members, others, sets = [] }: ClusterFacts,
   earlier: readonly Finding[],
 ): readonly Finding[] {
-  const objects: readonly Conditioned[] = [...instances, ...others];
+  const objects: readonly ObjectWithConditions[] = [...instances, ...others];
   const named = new Set(earlier.map(({ subject }) => subject.toLowerCase()));
   // A working cluster has at least one Member, so an empty list means that its objects are not written or loaded yet.
   if (members.length === 0 && objects.length === 0)
@@ -245,7 +245,7 @@ function evaluateObjects(
       { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
     ];
   const keys = new Set([...instances, ...sets].map(keyOf));
-  const blockers = new Map<Conditioned, StartBlocker | undefined>(
+  const blockers = new Map<ObjectWithConditions, StartBlocker | undefined>(
     instances.map((one) => {
       const hasDependency = (name: string): boolean => keys.has(keyInNamespaceOf(one, name));
       // That protection is intended.
@@ -281,7 +281,7 @@ function evaluateObjects(
 }
 
 /** Reports the instances and sets whose `spec.mustSurvive` is not met. */
-function evaluateSurvivable(object: Conditioned): readonly Finding[] {
+function evaluateSurvivable(object: ObjectWithConditions): readonly Finding[] {
   const said = findCondition(object.status, survivableCondition);
   return said?.status === 'False'
     ? [

@@ -4,7 +4,7 @@ import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { hostCheckTypes, type HostCheck, type HostCheckType } from '../../base/host-checks/host-check.ts';
 import { good, warning, type Finding } from './finding.ts';
 
-export interface HostCheckReading {
+export interface HostCheckFacts {
   /** The checks that the command itself ran on this host. */
   readonly local: readonly HostCheck[];
   /** The member in the data directory. */
@@ -36,7 +36,7 @@ const texts: Readonly<Record<HostCheckType, { readonly subject: string; readonly
 };
 
 /** This host's checks, then the failed ones that members report. Members with the same problem share a finding. */
-export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[] {
+export function evaluateHostChecks(reading: HostCheckFacts): readonly Finding[] {
   const local = selectLocal(reading);
   const own = local.map(({ type, isMet, message }) =>
     isMet ? good(texts[type].subject, message) : warning(texts[type].subject, message, texts[type].help),
@@ -65,7 +65,7 @@ export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[
  * another lxcfs than this command checks. The exception is a member that the package's unit runs, for which the local check
  * is fresher.
  */
-function selectLocal({ local, ownName, members }: HostCheckReading): readonly HostCheck[] {
+function selectLocal({ local, ownName, members }: HostCheckFacts): readonly HostCheck[] {
   const isPackagedMember = ownName !== undefined && local.some(({ type }) => type === 'ShutdownUnitActive');
   const isLxcfsReported = members.some(({ status }) => findCondition(status, 'LxcfsRunning') !== undefined);
   return local.filter(({ type }) => {

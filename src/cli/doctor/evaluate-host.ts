@@ -2,7 +2,7 @@ import { gibibyte } from '../../base/sizes.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
 /** The facts read from this host. A field is undefined if it could not be read. */
-export interface HostReading {
+export interface HostFacts {
   readonly isRoot: boolean;
   /** What this process lacks to run containers. */
   readonly missingPrivileges: readonly string[];
@@ -29,7 +29,7 @@ const idsOfAContainer = 65_536;
 const slowSyncMs = 20;
 const tooSlowSyncMs = 100;
 
-export function evaluateHost(host: HostReading): readonly Finding[] {
+export function evaluateHost(host: HostFacts): readonly Finding[] {
   return [
     evaluateRights(host),
     evaluatePackages(host),
@@ -40,11 +40,11 @@ export function evaluateHost(host: HostReading): readonly Finding[] {
 }
 
 /** Checks what every member needs, even a witness. */
-export function evaluateDatabaseHost(host: HostReading): readonly Finding[] {
+export function evaluateDatabaseHost(host: HostFacts): readonly Finding[] {
   return [...evaluateSpace(host), ...evaluateDisk(host), evaluateMember(host)];
 }
 
-function evaluateRights({ isRoot, missingPrivileges }: HostReading): Finding {
+function evaluateRights({ isRoot, missingPrivileges }: HostFacts): Finding {
   // A user's own privileges say nothing about those of musterd.
   if (!isRoot) return warning('rights', 'not running as root: some checks are incomplete', 'run it as root');
   if (missingPrivileges.length === 0) return good('rights', 'running as root');
@@ -55,19 +55,19 @@ function evaluateRights({ isRoot, missingPrivileges }: HostReading): Finding {
   );
 }
 
-function evaluatePackages({ missingPackages }: HostReading): Finding {
+function evaluatePackages({ missingPackages }: HostFacts): Finding {
   if (missingPackages.length === 0) return good('packages', 'all required programs are installed');
   const names = missingPackages.join(' ');
   return bad('packages', `missing: ${names}`, `apt-get install ${names}`);
 }
 
-function evaluateApplications({ missingForApplications }: HostReading): readonly Finding[] {
+function evaluateApplications({ missingForApplications }: HostFacts): readonly Finding[] {
   if (missingForApplications.length === 0) return [];
   const names = missingForApplications.join(' ');
   return [warning('applications', `OCI images need: ${names}`, `apt-get install ${names}`)];
 }
 
-function evaluateContainers(host: HostReading): Finding {
+function evaluateContainers(host: HostFacts): Finding {
   const { hasUserNamespaces, subordinateIds, isRoot, missingPrivileges } = host;
   if (!hasUserNamespaces) {
     const help = 'boot a kernel with CONFIG_USER_NS, and allow it: sysctl user.max_user_namespaces';
@@ -86,7 +86,7 @@ function evaluateContainers(host: HostReading): Finding {
   return good('containers', 'user namespaces and subordinate IDs are available');
 }
 
-function evaluateSpace({ freeBytes, dataDir }: HostReading): readonly Finding[] {
+function evaluateSpace({ freeBytes, dataDir }: HostFacts): readonly Finding[] {
   if (freeBytes === undefined) return [];
   const free = `${(freeBytes / gibibyte).toFixed(1)} GiB free in ${dataDir}`;
   if (freeBytes > 2 * gibibyte) return [good('space', free)];
@@ -94,7 +94,7 @@ function evaluateSpace({ freeBytes, dataDir }: HostReading): readonly Finding[] 
   return [freeBytes < gibibyte / 4 ? bad('space', free, help) : warning('space', free, help)];
 }
 
-function evaluateDisk({ syncMs }: HostReading): readonly Finding[] {
+function evaluateDisk({ syncMs }: HostFacts): readonly Finding[] {
   if (syncMs === undefined) return [];
   const message = `a small write needs ${syncMs.toFixed(1)} ms to reach the disk`;
   if (syncMs < slowSyncMs) return [good('disk', message)];
@@ -102,7 +102,7 @@ function evaluateDisk({ syncMs }: HostReading): readonly Finding[] {
   return [syncMs < tooSlowSyncMs ? warning('disk', message, help) : bad('disk', message, help)];
 }
 
-function evaluateMember({ member, isListening, dataDir, lock }: HostReading): Finding {
+function evaluateMember({ member, isListening, dataDir, lock }: HostFacts): Finding {
   if (lock !== undefined)
     return bad('member', lock, 'unlock it; a musterd that waits for it then starts by itself');
   if (member === undefined) {

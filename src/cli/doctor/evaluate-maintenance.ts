@@ -1,7 +1,7 @@
 import { hasFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
-import { isOverdue, explainUnscheduled, findLockGap } from '../../api/cluster/backup.ts';
-import { findHold } from '../../api/cluster/upgrade-hold.ts';
+import { isOverdue, explainInactiveSchedule, findObjectLockProblem } from '../../api/cluster/backup.ts';
+import { findUpgradeHold } from '../../api/cluster/upgrade-hold.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
@@ -39,7 +39,7 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
   if (isOverdue(schedule, nowMs)) return bad(subject, `overdue: ${newest}${trouble}`, help);
   if (lastComplete === undefined && spec.schedule === undefined && trouble === '')
     return warning(subject, `${newest}, and it has no schedule`, `muster backup run ${name}`);
-  const idle = schedule.status?.conditions && explainUnscheduled(schedule);
+  const idle = schedule.status?.conditions && explainInactiveSchedule(schedule);
   return trouble === ''
     ? good(subject, idle === undefined ? newest : `${newest}; ${idle}`)
     : warning(subject, `${newest}${trouble}`, help);
@@ -48,7 +48,7 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
 function evaluateLock(schedule: BackupSchedule, nowMs: number): readonly Finding[] {
   const { name } = schedule.metadata;
   const { lockedUntil } = schedule.status ?? {};
-  const gap = findLockGap(schedule, nowMs);
+  const gap = findObjectLockProblem(schedule, nowMs);
   if (gap !== undefined)
     return [
       bad(
@@ -84,8 +84,8 @@ export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] 
 }
 
 /** A hold follows every upgrade, so it is not a warning, which would change the exit code. */
-export function evaluateHold(cluster: Cluster | undefined, members: readonly Member[]): readonly Finding[] {
-  const hold = findHold(cluster, members);
+export function evaluateFeatureLevelHold(cluster: Cluster | undefined, members: readonly Member[]): readonly Finding[] {
+  const hold = findUpgradeHold(cluster, members);
   if (hold === undefined) return [];
   return [
     { ...good('upgrade', hold.message), help: hold.advice },

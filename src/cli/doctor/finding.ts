@@ -1,4 +1,4 @@
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 
 /** The result of one check. `help` is set if the user should act. */
 export interface Finding {
@@ -36,8 +36,8 @@ export function formatFindings(findings: readonly Finding[]): string {
   const width = Math.max(0, ...findings.map(({ subject }) => subject.length));
   return findings
     .map(({ subject, state, message, help }) => {
-      const line = `${marks[state].padEnd(4)}  ${subject.padEnd(width)}  ${plainLine(message)}\n`;
-      return help === undefined ? line : `${line}${' '.repeat(width + 8)}-> ${plainLine(help)}\n`;
+      const line = `${marks[state].padEnd(4)}  ${subject.padEnd(width)}  ${sanitizeLine(message)}\n`;
+      return help === undefined ? line : `${line}${' '.repeat(width + 8)}-> ${sanitizeLine(help)}\n`;
     })
     .join('');
 }

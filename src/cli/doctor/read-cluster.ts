@@ -22,12 +22,12 @@ import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import type { ClusterReading } from './evaluate-cluster.ts';
+import type { ClusterFacts } from './evaluate-cluster.ts';
 
 const askMs = 3_000;
 
 /** Reads the cluster's objects from one member, and asks each member for its time. Works without a quorum too. */
-export async function readCluster(connection: ClusterConnection): Promise<ClusterReading> {
+export async function readCluster(connection: ClusterConnection): Promise<ClusterFacts> {
   const { clusterApi, signal } = connection;
   const anyState = { resourceVersion: '0' };
   const [foundMembers, foundInstances, pools, nets, foundImages, foundClusters] = await Promise.all([

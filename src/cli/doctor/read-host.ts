@@ -8,7 +8,7 @@ import { isAccessible } from '../../base/is-accessible.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { createLocalRunner } from '../../base/run-local-program.ts';
-import type { HostReading } from './evaluate-host.ts';
+import type { HostFacts } from './evaluate-host.ts';
 import { findMissingPrivileges } from './probe-privileges.ts';
 
 /** The programs and directories that a host needs, each with the Debian package that provides it. */
@@ -34,7 +34,7 @@ const syncRounds = 15;
 const connectMs = 2_000;
 
 /** Inspects this host. Changes nothing, except for a temporary file. */
-export async function readHost(dataDir: string): Promise<HostReading> {
+export async function readHost(dataDir: string): Promise<HostFacts> {
   const member = await readMember(dataDir);
   const lock = await explainLockedDataDir(dataDir);
   const exists = lock === undefined && (await isAccessible(dataDir, constants.R_OK));
@@ -100,7 +100,7 @@ async function measureSync(dataDir: string): Promise<number> {
   }
 }
 
-async function readMember(dataDir: string): Promise<HostReading['member']> {
+async function readMember(dataDir: string): Promise<HostFacts['member']> {
   try {
     const text = await readFile(path.join(dataDir, 'config.json'), 'utf8');
     const { name, address } = JSON.parse(text) as { name: string; address: string }; // musterd's own file

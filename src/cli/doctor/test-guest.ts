@@ -1,5 +1,5 @@
 /** The characters that the guest prints on its serial line: after each write that it has read back, and after a failure. */
-export const marks = { good: '~', bad: '^' } as const;
+export const serialOutputMarkers = { good: '~', bad: '^' } as const;
 
 const sectorBytes = 512;
 const partition = { start: 2048, sectors: 2048 };
@@ -17,12 +17,12 @@ const code = [
   '498b442418 e826000000', // loop: io(ReadBlocks)
   '393e 754c ffc7 893e', // if ([rsi] != edi) goto fail; [rsi] = ++edi
   '498b442420 e814000000', // io(WriteBlocks)
-  `b0${toHex(marks.good)} 66baf803 ee`, // out to COM1
+  `b0${toHex(serialOutputMarkers.good)} 66baf803 ee`, // out to COM1
   'b9a0860100 ff93f8000000 ebd0', // Stall(100 ms); goto loop
   '4883ec28 4c89e1 4d8b442408 418b10 4d8b4018', // io: this, MediaId, LastBlock,
   '41b900020000 4889742420 ffd0 4883c428', // 512 bytes at rsi; call rax
   '4885c0 7501 c3', // return if it succeeded
-  `b0${toHex(marks.bad)} 66baf803 ee f4 ebfd`, // fail: out to COM1, and halt
+  `b0${toHex(serialOutputMarkers.bad)} 66baf803 ee f4 ebfd`, // fail: out to COM1, and halt
 ];
 const guids = ['a1311b5b6295d2118e3f00a0c969723b', '215b4e965964d2118e3900a0c969723b'];
 
@@ -32,10 +32,10 @@ const biosCode = [
   'b442 e82500', // loop: io(extended read)
   '66393e0080 752a 6647 66893e0080', // if ([0x8000] != edi) goto fail; [0x8000] = ++edi
   'b443 e81200', // io(extended write)
-  `b0${toHex(marks.good)} baf803 ee`, // out to COM1
+  `b0${toHex(serialOutputMarkers.good)} baf803 ee`, // out to COM1
   'b486 b90100 baa086 cd15 ebd6', // wait 100 ms; goto loop
   'b000 89ea be007d cd13 7201 c3', // io: int 0x13 with the packet at 0x7d00; return if it succeeded
-  `b0${toHex(marks.bad)} baf803 ee f4 ebfd`, // fail: out to COM1, and halt
+  `b0${toHex(serialOutputMarkers.bad)} baf803 ee f4 ebfd`, // fail: out to COM1, and halt
 ];
 
 /** Builds a raw 2 MiB disk that boots under UEFI and under a BIOS. The guest increments a counter on the disk, and reads each value back. */

@@ -4,27 +4,27 @@ import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { members } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
-import { bringUp, type BringUpDeps } from './bring-up.ts';
-import { beginFounding, createFoundingGoal, endFounding, readFounding } from './founding.ts';
+import { provisionHost, type ProvisionHostDeps } from './provision-host.ts';
+import { beginClusterBootstrap, createBootstrapGoal, endClusterBootstrap, readClusterBootstrap } from './founding.ts';
 import { createRecord, listRecords, type HostRecord } from './host-record.ts';
-import type { HostSource, HostState } from './host-source.ts';
+import type { HostProvider, HostState } from './host-provider.ts';
 import { createJoinGoal } from './join-goal.ts';
 import { maasMachineAnnotation, storeMaasServer } from './maas/maas-server.ts';
-import { findMaasServer, requireSamePlace, withSource, type SourceFlags } from './open-source.ts';
+import { findMaasServer, requireSameHostProvider, withHostProvider, type HostProviderFlags } from './open-source.ts';
 import { readInstallation, type InstallFlags, type Installation } from './read-installation.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
-import { longestMs } from '../program/flags.ts';
+import { maxTimeoutMs } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { refreshKubeconfig } from '../kubeconfig.ts';
 
-interface CreateFlags extends SourceFlags, InstallFlags {
+interface CreateFlags extends HostProviderFlags, InstallFlags {
   /** The path for the kubeconfig of the cluster that the hosts bootstrap. */
   readonly newCluster?: string;
   readonly timeout: number;
   readonly keepFailed?: true;
 }
 
-interface Making extends BringUpDeps {
+interface Making extends ProvisionHostDeps {
   readonly installation: Installation;
 }
 
@@ -35,7 +35,7 @@ export async function createHosts(given: readonly string[], flags: CreateFlags):
   if (problem !== undefined) throw new UsageError(problem);
   const installation = await readInstallation(flags);
   const { newCluster } = flags;
-  await withSource(flags, async (source) => {
+  await withHostProvider(flags, async (source) => {
     const making = {
       source,
       installation,
@@ -48,7 +48,7 @@ export async function createHosts(given: readonly string[], flags: CreateFlags):
     const failed = await withCluster(
       newCluster ?? flags.kubeconfig,
       (connection) => joinAll(connection, names, making),
-      longestMs,
+      maxTimeoutMs,
     );
     if (newCluster !== undefined) await refreshKubeconfig({ kubeconfig: newCluster });
     if (failed.length > 0)
@@ -64,17 +64,17 @@ async function foundCluster(
   making: Making,
   flags: CreateFlags,
 ): Promise<void> {
-  const begun = await readFounding(kubeconfig);
+  const begun = await readClusterBootstrap(kubeconfig);
   if (begun === undefined && existsSync(kubeconfig)) return requireFounded(kubeconfig, name);
-  const founding = begun ?? (await beginFounding(kubeconfig, buildRecord(name, making.source)));
+  const founding = begun ?? (await beginClusterBootstrap(kubeconfig, buildRecord(name, making.source)));
   const { host } = founding;
   if (host.name !== name)
     throw new UsageError(
       `the cluster of ${kubeconfig} is being bootstrapped by ${host.name}; list that host first`,
     );
-  requireSamePlace(host, making.source);
+  requireSameHostProvider(host, making.source);
   if (
-    (await bringUp(host, createFoundingGoal(kubeconfig, founding, making.installation), making)) === undefined
+    (await provisionHost(host, createBootstrapGoal(kubeconfig, founding, making.installation), making)) === undefined
   )
     throw new Error(`${name} has not bootstrapped the cluster`);
   await withCluster(kubeconfig, async (connection) => {
@@ -84,7 +84,7 @@ async function foundCluster(
     if (!(await listRecords(connection)).some(({ claim }) => claim === host.claim))
       await createRecord(connection, host);
   });
-  await endFounding(kubeconfig);
+  await endClusterBootstrap(kubeconfig);
 }
 
 /** An existing kubeconfig must be from an earlier run with this host. Anything else is a mistake. */
@@ -108,7 +108,7 @@ async function joinAll(
   const hosts = await claimNames(connection, names, making.source);
   const outcomes = await Promise.all(
     hosts.map(async (host) => {
-      const state = await bringUp(host, createJoinGoal(connection, host, making.installation), making);
+      const state = await provisionHost(host, createJoinGoal(connection, host, making.installation), making);
       if (state === undefined) return [host.name];
       making.report(`${host.name}: joined at ${await describeMember(connection, host, state)}`);
       return [];
@@ -121,13 +121,13 @@ async function joinAll(
 async function claimNames(
   connection: ClusterConnection,
   names: readonly string[],
-  source: HostSource,
+  source: HostProvider,
 ): Promise<readonly HostRecord[]> {
   const { clusterApi, signal } = connection;
   const known = new Map((await listRecords(connection)).map((record) => [record.name, record]));
   for (const name of names) {
     const record = known.get(name);
-    if (record !== undefined) requireSamePlace(record, source);
+    if (record !== undefined) requireSameHostProvider(record, source);
     else if ((await clusterApi.get(members, { name }, signal)) !== undefined)
       throw new UsageError(
         `the cluster already has a member ${name} that this command did not create; choose another name`,
@@ -138,7 +138,7 @@ async function claimNames(
   return hosts;
 }
 
-function buildRecord(name: string, { where }: HostSource): HostRecord {
+function buildRecord(name: string, { where }: HostProvider): HostRecord {
   return { name, claim: randomUUID(), ...where };
 }
 

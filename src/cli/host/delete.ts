@@ -2,17 +2,17 @@ import { existsSync } from 'node:fs';
 import { clientAddressOf } from '../../api/cluster/client-address.ts';
 import { members } from '../../api/generated/resources.ts';
 import { confirm } from '../shared/ask.ts';
-import { readAccess, withCluster } from '../shared/cluster-connection.ts';
-import { endFounding, readFounding } from './founding.ts';
+import { loadKubeconfigAccess, withCluster } from '../shared/cluster-connection.ts';
+import { endClusterBootstrap, readClusterBootstrap } from './founding.ts';
 import { listRecords, type HostRecord } from './host-record.ts';
 import { forgetHost } from './join-goal.ts';
-import { withSourceOf, type PlaceFlags } from './open-source.ts';
+import { withProviderOfHost, type ProviderLocationFlags } from './open-source.ts';
 import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { removeMember } from '../cluster/remove.ts';
 import { refreshKubeconfig } from '../kubeconfig.ts';
 
-interface DeleteFlags extends PlaceFlags {
+interface DeleteFlags extends ProviderLocationFlags {
   readonly newCluster?: string;
   readonly force?: true;
   readonly yes?: true;
@@ -56,14 +56,14 @@ async function deleteHost(
   const isLast = joined.length === 1 && joined.includes(name);
   if (joined.includes(name) && !isLast) {
     // Check the source before removing the member: an unreachable source would leave the deletion half done.
-    await withSourceOf(host, flags, (source) => source.observe(host));
+    await withProviderOfHost(host, flags, (source) => source.observe(host));
     await removeMember(name, {
       ...(kubeconfig !== undefined && { kubeconfig }),
       force: flags.force === true,
       yes: true,
     });
   }
-  await withSourceOf(host, flags, (source) => source.remove(host));
+  await withProviderOfHost(host, flags, (source) => source.remove(host));
   if (!isLast) await withCluster(kubeconfig, (connection) => forgetHost(connection, host));
   console.error(
     `Host ${name} is ${host.source === 'maas' ? 'released' : 'deleted'}${isLast ? ', and its cluster with it' : ''}`,
@@ -76,14 +76,14 @@ async function abandonFounding(
   names: readonly string[],
   flags: DeleteFlags,
 ): Promise<void> {
-  const { host } = (await readFounding(kubeconfig)) ?? {};
+  const { host } = (await readClusterBootstrap(kubeconfig)) ?? {};
   if (host === undefined) throw new UsageError(`no cluster is being bootstrapped for ${kubeconfig}`);
   // An unfinished bootstrap has only its first host, because the others are created once the cluster exists.
   if (!names.includes(host.name))
     throw new UsageError(`so far the cluster of ${kubeconfig} has only the host ${host.name}`);
   await requireConsent([host.name], flags);
-  await withSourceOf(host, flags, (source) => source.remove(host));
-  await endFounding(kubeconfig);
+  await withProviderOfHost(host, flags, (source) => source.remove(host));
+  await endClusterBootstrap(kubeconfig);
   console.error(`Host ${host.name} deleted`);
 }
 
@@ -95,7 +95,7 @@ function listMembers(kubeconfig: string | undefined): Promise<readonly string[]>
 
 /** Whether the kubeconfig leads to one of these members. */
 function namesOneOf(kubeconfig: string | undefined, names: readonly string[]): Promise<boolean> {
-  const { endpoints } = readAccess(findKubeconfigFiles(kubeconfig, process.env));
+  const { endpoints } = loadKubeconfigAccess(findKubeconfigFiles(kubeconfig, process.env));
   return withCluster(kubeconfig, async ({ clusterApi, signal }) =>
     (await clusterApi.list(members, {}, signal)).items
       .filter(({ metadata }) => names.includes(metadata.name))

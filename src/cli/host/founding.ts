@@ -4,22 +4,22 @@ import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { Goal } from './bring-up.ts';
+import type { ProvisioningGoal } from './provision-host.ts';
 import { buildUserData } from './build-user-data.ts';
-import { fetchKubeconfig, handOverPort } from './hand-over.ts';
+import { fetchKubeconfig, kubeconfigHandoverPort } from './kubeconfig-handover.ts';
 import { readRecord, type HostRecord } from './host-record.ts';
 import type { Installation } from './read-installation.ts';
 
-export interface Founding {
+export interface ClusterBootstrap {
   readonly host: HostRecord;
   readonly key: string;
 }
 
 const maxAddresses = 4;
 
-export async function readFounding(kubeconfig: string): Promise<Founding | undefined> {
+export async function readClusterBootstrap(kubeconfig: string): Promise<ClusterBootstrap | undefined> {
   const file = fileOf(kubeconfig);
   if (!existsSync(file)) return undefined;
   const { key, ...fields } = asObject(parseJson(await readFile(file, 'utf8')));
@@ -30,36 +30,36 @@ export async function readFounding(kubeconfig: string): Promise<Founding | undef
   );
 }
 
-export async function beginFounding(kubeconfig: string, host: HostRecord): Promise<Founding> {
+export async function beginClusterBootstrap(kubeconfig: string, host: HostRecord): Promise<ClusterBootstrap> {
   const key = randomBytes(32).toString('hex');
   await rewrite(fileOf(kubeconfig), JSON.stringify({ ...host, key }));
   return { host, key };
 }
 
-export async function endFounding(kubeconfig: string): Promise<void> {
+export async function endClusterBootstrap(kubeconfig: string): Promise<void> {
   await rm(fileOf(kubeconfig), { force: true });
 }
 
-export function createFoundingGoal(
+export function createBootstrapGoal(
   kubeconfig: string,
-  { host, key }: Founding,
+  { host, key }: ClusterBootstrap,
   installation: Installation,
-): Goal {
+): ProvisioningGoal {
   return {
     buildUserData: () => Promise.resolve(buildUserData(installation, { name: host.name, handOverKey: key })),
     async findMissing({ addresses = [] }) {
       const problems = await Promise.all(
         (existsSync(kubeconfig) ? [] : addresses.slice(0, maxAddresses)).map((address) =>
-          fetchKubeconfig({ key, port: handOverPort }, address, (text) => rewrite(kubeconfig, text)).then(
+          fetchKubeconfig({ key, port: kubeconfigHandoverPort }, address, (text) => rewrite(kubeconfig, text)).then(
             () => '',
-            (error: unknown) => `no kubeconfig from ${address} yet (${briefLine(describeError(error), 120)})`,
+            (error: unknown) => `no kubeconfig from ${address} yet (${sanitizeAndTruncateLine(describeError(error), 120)})`,
           ),
         ),
       );
       return existsSync(kubeconfig) ? undefined : problems.join('; ');
     },
     isUnderway: () => Promise.resolve(existsSync(kubeconfig)),
-    forget: () => endFounding(kubeconfig),
+    forget: () => endClusterBootstrap(kubeconfig),
   };
 }
 

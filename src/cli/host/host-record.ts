@@ -2,16 +2,16 @@ import { configMaps, type ConfigMap } from '../../api/builtin.ts';
 import { nameHostRecord, systemNamespace } from '../../api/names.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 
-export const sourceKinds = ['vm', 'maas'] as const;
-export type SourceKind = (typeof sourceKinds)[number];
+export const hostProviderKinds = ['vm', 'maas'] as const;
+export type HostProviderKind = (typeof hostProviderKinds)[number];
 
 /** The request for a host. It is written first, so that everything created for it can be found. */
 export interface HostRecord {
   readonly name: string;
-  readonly source: SourceKind;
+  readonly source: HostProviderKind;
   /** A random tag on every resource created for the host. Resources without it are never deleted. */
   readonly claim: string;
-  /** Identifies the provider (`HostSource`), so that a host is not taken for deleted because another provider lacks it. */
+  /** Identifies the provider (`HostProvider`), so that a host is not taken for deleted because another provider lacks it. */
   readonly placeId: string;
   readonly place: string;
   /** The namespace of the VM, if the host is a VM. */
@@ -52,7 +52,7 @@ function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {
 /** Returns undefined for an incomplete record: an empty claim would match resources that have none. */
 export function readRecord(fields: Readonly<Record<string, unknown>>): HostRecord | undefined {
   const { name, claim, placeId, place, namespace } = fields;
-  const source = sourceKinds.find((kind) => kind === fields['source']);
+  const source = hostProviderKinds.find((kind) => kind === fields['source']);
   if (typeof name !== 'string' || typeof placeId !== 'string' || typeof place !== 'string') return undefined;
   if (source === undefined || typeof claim !== 'string' || !/^[0-9a-f-]{36}$/.test(claim)) return undefined;
   return { name, source, claim, placeId, place, ...(typeof namespace === 'string' && { namespace }) };

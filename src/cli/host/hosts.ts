@@ -3,10 +3,10 @@ import path from 'node:path';
 import { members } from '../../api/generated/resources.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
-import { handOverPort, offerKubeconfig } from './hand-over.ts';
+import { kubeconfigHandoverPort, offerKubeconfig } from './kubeconfig-handover.ts';
 import { listRecords } from './host-record.ts';
 import { maasMachineAnnotation, storeMaasServer } from './maas/maas-server.ts';
-import { openMaasSource } from './maas/maas-source.ts';
+import { createMaasHostProvider } from './maas/maas-source.ts';
 import { checkMaasServer } from './open-source.ts';
 import { formatObjects } from '../shared/output.ts';
 import type { GlobalFlags, OutputFlags } from '../program/flags.ts';
@@ -55,7 +55,7 @@ export async function listHosts(connection: ClusterConnection, { output }: Outpu
 /** Tests the key before storing it. */
 export async function connectMaas(url: string, { kubeconfig }: GlobalFlags): Promise<void> {
   const server = checkMaasServer({ url, key: (await readSecret('API key')).trim() });
-  await openMaasSource(server);
+  await createMaasHostProvider(server);
   await withCluster(kubeconfig, ({ clusterApi, signal }) => storeMaasServer(clusterApi, server, signal));
   console.error(`Hosts can now be created from ${url}.`);
   if (new URL(url).protocol === 'http:')
@@ -63,14 +63,14 @@ export async function connectMaas(url: string, { kubeconfig }: GlobalFlags): Pro
 }
 
 /** Serves the admin kubeconfig to the client that created this host. Run by cloud-init on a new cluster's first host. */
-export async function handOver({ dataDir }: { readonly dataDir: string }): Promise<void> {
+export async function serveAdminKubeconfig({ dataDir }: { readonly dataDir: string }): Promise<void> {
   const key = await readSecret('Key');
   if (!/^[0-9a-f]{64}$/.test(key)) throw new UsageError('give a key of 64 hex digits on standard input');
   const kubeconfig = await readFile(path.join(dataDir, 'admin.kubeconfig'), 'utf8');
   const signal = AbortSignal.timeout(offerHours * 3_600_000);
-  console.error(`Serving the kubeconfig on port ${handOverPort}`);
+  console.error(`Serving the kubeconfig on port ${kubeconfigHandoverPort}`);
   try {
-    await offerKubeconfig({ key, port: handOverPort }, kubeconfig, signal);
+    await offerKubeconfig({ key, port: kubeconfigHandoverPort }, kubeconfig, signal);
   } catch (error) {
     throw signal.aborted ? new Error(`the kubeconfig was not fetched within ${offerHours} hours`) : error;
   }

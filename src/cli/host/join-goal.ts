@@ -6,7 +6,7 @@ import { fetchSigningAuthority } from '../../membership/client/fetch-authorities
 import { issueJoinToken } from '../../membership/client/issue-join-token.ts';
 import { nameJoinTokenSecret } from '../../membership/client/join-token-secret.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import type { Goal } from './bring-up.ts';
+import type { ProvisioningGoal } from './provision-host.ts';
 import { buildUserData } from './build-user-data.ts';
 import { deleteRecord, type HostRecord } from './host-record.ts';
 import type { Installation } from './read-installation.ts';
@@ -15,7 +15,7 @@ export function createJoinGoal(
   connection: ClusterConnection,
   host: HostRecord,
   installation: Installation,
-): Goal {
+): ProvisioningGoal {
   const { clusterApi, endpoint, signal } = connection;
   const getMember = () => clusterApi.get(members, { name: host.name }, signal);
   return {

@@ -1,22 +1,22 @@
 import { readFile } from 'node:fs/promises';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
-import { longestMs, type GlobalFlags } from '../program/flags.ts';
+import { maxTimeoutMs, type GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { HostRecord, SourceKind } from './host-record.ts';
-import type { HostSource } from './host-source.ts';
+import type { HostRecord, HostProviderKind } from './host-record.ts';
+import type { HostProvider } from './host-provider.ts';
 import {
   findMaasKeyProblem,
   findMaasUrlProblem,
   readMaasServer,
   type MaasServer,
 } from './maas/maas-server.ts';
-import { openMaasSource, type MaasOptions } from './maas/maas-source.ts';
-import { openMachineSource } from './vm/machine-source.ts';
-import { readMachineShape, type MachineFlags } from './vm/read-machine-shape.ts';
+import { createMaasHostProvider, type MaasOptions } from './maas/maas-source.ts';
+import { createVmHostProvider } from './vm/machine-source.ts';
+import { readHostVmSpec, type HostVmFlags } from './vm/read-host-vm-spec.ts';
 
 /** The flags that identify a host source. */
-export interface PlaceFlags extends GlobalFlags {
+export interface ProviderLocationFlags extends GlobalFlags {
   /** The kubeconfig of the cluster that runs the VMs. */
   readonly on?: string;
   readonly onContext?: string;
@@ -24,8 +24,8 @@ export interface PlaceFlags extends GlobalFlags {
   readonly maasKeyFile?: string;
 }
 
-export interface SourceFlags extends PlaceFlags, MachineFlags {
-  readonly from: SourceKind;
+export interface HostProviderFlags extends ProviderLocationFlags, HostVmFlags {
+  readonly from: HostProviderKind;
   readonly namespace?: string;
   readonly tag: readonly string[];
   readonly zone?: string;
@@ -49,7 +49,7 @@ const onlyFor = {
 } as const;
 
 /** Runs with the source that the flags select for new hosts. */
-export async function withSource<T>(flags: SourceFlags, run: (source: HostSource) => Promise<T>): Promise<T> {
+export async function withHostProvider<T>(flags: HostProviderFlags, run: (source: HostProvider) => Promise<T>): Promise<T> {
   const foreign = onlyFor[flags.from === 'vm' ? 'maas' : 'vm'].find(
     (name) => String(flags[name] ?? '') !== '',
   );
@@ -58,36 +58,36 @@ export async function withSource<T>(flags: SourceFlags, run: (source: HostSource
       `--${foreign.replace(/[A-Z]/g, '-$&').toLowerCase()} cannot be used with --from ${flags.from}`,
     );
   if (flags.from === 'maas')
-    return run(await openMaasSource(await findMaasServer(flags), readMaasOptions(flags)));
+    return run(await createMaasHostProvider(await findMaasServer(flags), readMaasOptions(flags)));
   return withCluster(
     { file: flags.on ?? flags.kubeconfig, context: flags.onContext },
     async (own) => {
       const connection = { ...own, namespace: flags.namespace ?? own.namespace };
-      return run(await openMachineSource(connection, await readMachineShape(connection, flags)));
+      return run(await createVmHostProvider(connection, await readHostVmSpec(connection, flags)));
     },
-    longestMs,
+    maxTimeoutMs,
   );
 }
 
 /** Runs with the source that an existing host came from. */
-export async function withSourceOf<T>(
+export async function withProviderOfHost<T>(
   host: HostRecord,
-  flags: PlaceFlags,
-  run: (source: HostSource) => Promise<T>,
+  flags: ProviderLocationFlags,
+  run: (source: HostProvider) => Promise<T>,
 ): Promise<T> {
-  const checked = (source: HostSource): Promise<T> => {
-    requireSamePlace(host, source);
+  const checked = (source: HostProvider): Promise<T> => {
+    requireSameHostProvider(host, source);
     return run(source);
   };
-  if (host.source === 'maas') return checked(await openMaasSource(await findMaasServer(flags)));
+  if (host.source === 'maas') return checked(await createMaasHostProvider(await findMaasServer(flags)));
   return withCluster(
     { file: flags.on ?? flags.kubeconfig, context: flags.onContext },
-    async (own) => checked(await openMachineSource({ ...own, namespace: host.namespace ?? own.namespace })),
-    longestMs,
+    async (own) => checked(await createVmHostProvider({ ...own, namespace: host.namespace ?? own.namespace })),
+    maxTimeoutMs,
   );
 }
 
-export function requireSamePlace(host: HostRecord, { where }: HostSource): void {
+export function requireSameHostProvider(host: HostRecord, { where }: HostProvider): void {
   if (host.source === where.source && host.placeId === where.placeId) return;
   const way =
     host.source === 'vm' ? 'name that cluster with --on or --on-context' : 'name that server with --maas-url';
@@ -97,7 +97,7 @@ export function requireSamePlace(host: HostRecord, { where }: HostSource): void 
 }
 
 /** Returns the MAAS server from the flags, or else the one stored in the cluster. */
-export async function findMaasServer({ kubeconfig, maasUrl, maasKeyFile }: PlaceFlags): Promise<MaasServer> {
+export async function findMaasServer({ kubeconfig, maasUrl, maasKeyFile }: ProviderLocationFlags): Promise<MaasServer> {
   if ((maasUrl === undefined) !== (maasKeyFile === undefined))
     throw new UsageError('--maas-url URL and --maas-key-file FILE must be used together');
   const server =
@@ -124,7 +124,7 @@ async function readKeyFile(file: string): Promise<string> {
   }
 }
 
-function readMaasOptions({ tag, zone, pool, cpus, memory, image }: SourceFlags): MaasOptions {
+function readMaasOptions({ tag, zone, pool, cpus, memory, image }: HostProviderFlags): MaasOptions {
   const mem = memory === undefined ? undefined : Math.ceil(parseBytes(memory) / 1024 ** 2);
   const given = Object.entries({ zone, pool, cpu_count: cpus, mem }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],

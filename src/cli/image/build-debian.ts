@@ -5,7 +5,7 @@ import { machine } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { UsageError } from '../../base/usage-error.ts';
-import { diskTools, finishingMachine, machinePackages, packingDisk } from './debian-machine.ts';
+import { diskTools, finishVmImageScript, vmImagePackages, packDiskScript } from './debian-machine.ts';
 
 export interface DebianImage {
   /** The codename of the Debian release, such as bookworm. */
@@ -104,7 +104,7 @@ export async function buildDebianImage(
   signal: AbortSignal,
 ): Promise<void> {
   const { suite, mirror, isMachine } = image;
-  const packages = [...(isMachine ? machinePackages : []), ...image.packages];
+  const packages = [...(isMachine ? vmImagePackages : []), ...image.packages];
   if (isMachine && machine() !== 'x86_64')
     throw new UsageError(`virtual machines are x86_64, and this host is ${machine()}`);
   if (process.getuid?.() !== 0) throw new UsageError('debootstrap needs root: run this with sudo');
@@ -130,11 +130,11 @@ export async function buildDebianImage(
       ...(mirror === undefined ? [] : [mirror]),
     );
     if (packages.length > 0) await run('sh', '-ec', installing, rootfs, ...packages);
-    await run('chroot', rootfs, 'sh', '-ec', finishing + (isMachine ? finishingMachine : finishingContainer));
+    await run('chroot', rootfs, 'sh', '-ec', finishing + (isMachine ? finishVmImageScript : finishingContainer));
     report('Packing the image');
     const packed = path.join(work, 'image');
     if (isMachine) {
-      await run('sh', '-ec', packingDisk, work, packed);
+      await run('sh', '-ec', packDiskScript, work, packed);
     } else {
       await writeMetadata(work, image);
       // The metadata comes first, so that members can identify the image without reading further.

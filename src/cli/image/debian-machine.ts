@@ -1,13 +1,13 @@
 // What a Debian VM image needs in addition to a container image.
 
 /** cloud-init sets the host name, starts the guest agent, and grows the root partition with cloud-guest-utils. */
-export const machinePackages = [
+export const vmImagePackages = [
   ...['linux-image-cloud-amd64', 'initramfs-tools', 'zstd', 'udev', 'systemd-timesyncd'],
   ...['shim-signed', 'grub-efi-amd64-signed', 'grub-efi-amd64', 'efibootmgr'],
   ...['cloud-init', 'cloud-guest-utils', 'fdisk', 'e2fsprogs', 'dosfstools'],
 ];
 
-/** The programs of this host that `packingDisk` runs, with their packages. */
+/** The programs of this host that `packDiskScript` runs, with their packages. */
 export const diskTools = {
   sfdisk: 'fdisk',
   mformat: 'mtools',
@@ -19,7 +19,7 @@ export const diskTools = {
 const kernelOptions = 'console=tty0 console=ttyS0,115200 no_timer_check';
 
 /** Runs inside the new system. Writes an initial grub.cfg by hand, because update-grub needs the real disk. */
-export const finishingMachine = `
+export const finishVmImageScript = `
 mkdir -p /boot/efi /boot/grub /etc/default/grub.d
 cat > /etc/fstab <<END
 LABEL=root / ext4 discard,errors=remount-ro 0 1
@@ -46,7 +46,7 @@ printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n' >
  * is last, so that it can grow. Firmware finds shim by its name, shim finds GRUB beside itself, and the signed GRUB reads
  * EFI/debian.
  */
-export const packingDisk = `
+export const packDiskScript = `
 cd "$0"
 mkdir -p esp/EFI/BOOT esp/EFI/debian
 cp rootfs/usr/lib/shim/shimx64.efi.signed esp/EFI/BOOT/BOOTX64.EFI

@@ -3,8 +3,8 @@ import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { imageRemotes, images } from '../../api/generated/resources.ts';
-import { nameSource, permanentFailureNote } from '../../api/image/image-source.ts';
-import { nameRemoteImage, typeFor, type RemoteWord } from '../../api/image/remote-word.ts';
+import { formatImageSource, permanentFailureNote } from '../../api/image/image-source.ts';
+import { nameRemoteImage, imageTypeForVmFlag, type RemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -19,14 +19,14 @@ type Connection = Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>
 /** Makes the cluster fetch a remote's image unless it already has it. Returns the name of the Image. */
 export async function requireRemoteImage(
   connection: Connection,
-  word: RemoteWord,
+  word: RemoteImageRef,
   name = nameRemoteImage(word),
   keeping: Pick<Image['spec'], 'autoUpdate' | 'cached'> = { autoUpdate: true, cached: true },
 ): Promise<string> {
   const { clusterApi, namespace, signal } = connection;
   const { remote, alias } = word;
   await requireExisting(connection, namespace, [['remote', imageRemotes, [remote]]]);
-  const spec = { source: { remote, alias }, ...typeFor(word), ...keeping };
+  const spec = { source: { remote, alias }, ...imageTypeForVmFlag(word), ...keeping };
   let image = await clusterApi.get(images, { name, namespace }, signal);
   if (image === undefined) {
     console.error(`Fetching ${remote}:${alias}`);
@@ -38,7 +38,7 @@ export async function requireRemoteImage(
   }
   if (!isDeepStrictEqual(image.spec.source, spec.source)) {
     throw new UsageError(
-      `image "${name}" already comes from ${nameSource(image)}; create an Image with another name`,
+      `image "${name}" already comes from ${formatImageSource(image)}; create an Image with another name`,
     );
   }
   // An image that a launch cached is now explicitly requested, so it stops being a cache entry.
@@ -52,7 +52,7 @@ export async function requireRemoteImage(
 export async function waitForImage(connection: Connection, image: Image): Promise<Image> {
   if (isTrue(image.status, readyCondition)) return image;
   const { name, uid } = image.metadata;
-  const source = nameSource(image);
+  const source = formatImageSource(image);
   using line = openProgressLine();
   return await watchUntil(connection, images, image.metadata, (seen) => {
     if (seen === undefined || seen.metadata.uid !== uid)

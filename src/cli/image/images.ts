@@ -1,11 +1,11 @@
 import { imageType } from '../../api/defaults.ts';
 import { imageRemotes, images, instances } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { nameSource } from '../../api/image/image-source.ts';
+import { formatImageSource } from '../../api/image/image-source.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import type { RemoteImageEntry, RemoteImageList } from '../../api/image/remote-images.ts';
-import { parseRemoteWord } from '../../api/image/remote-word.ts';
+import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
@@ -14,7 +14,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage, waitForImage } from './fetch-image.ts';
 import { copyImage, fingerprintOf, getImage } from './image-access.ts';
 import { listIfAllowed, requireExisting } from '../instance/shared/require-existing.ts';
-import { formatObjects, formatWhole, type Column } from '../shared/output.ts';
+import { formatObjects, formatJsonOrYaml, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { matches } from '../instance/shared/parse-filter.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -35,7 +35,7 @@ const columns: readonly Column<Image>[] = [
   { title: 'TYPE', cell: imageType },
   { title: 'SIZE', cell: ({ status }) => humanizeBytes(status?.sizeBytes) },
   { title: 'READY', cell: ({ status }) => findCondition(status, readyCondition)?.status },
-  { title: 'SOURCE', cell: nameSource, isWide: true },
+  { title: 'SOURCE', cell: formatImageSource, isWide: true },
   {
     title: 'MEMBERS',
     cell: ({ status }) => status?.members?.map(({ name }) => name).join(','),
@@ -50,7 +50,7 @@ export async function listImages(
   { output }: OutputFlags,
 ): Promise<void> {
   const [first = '', ...rest] = words;
-  const remote = parseRemoteWord(first);
+  const remote = parseRemoteImageRef(first);
   if (remote !== undefined) {
     await listRemote(
       connection,
@@ -66,7 +66,7 @@ export async function listImages(
     words.every(
       (word) =>
         fingerprintOf(image).startsWith(word) ||
-        isAbout(word, [image.metadata.name, describe(image)], image.status?.properties),
+        matchesImageFilter(word, [image.metadata.name, describe(image)], image.status?.properties),
     ),
   );
   process.stdout.write(formatObjects(chosen, columns, output));
@@ -89,11 +89,11 @@ async function listRemote(
   );
   const chosen = items
     .filter(({ aliases, architecture, description }) =>
-      words.every((word) => isAbout(word, [...aliases, description, architecture], { architecture })),
+      words.every((word) => matchesImageFilter(word, [...aliases, description, architecture], { architecture })),
     )
     .toSorted((a, b) => (firstAlias(a) < firstAlias(b) ? -1 : 1));
   if (output === 'json' || output === 'yaml') {
-    process.stdout.write(formatWhole({ items: chosen }, output));
+    process.stdout.write(formatJsonOrYaml({ items: chosen }, output));
     return;
   }
   const titles = ['ALIAS', 'FINGERPRINT', 'DESCRIPTION', 'ARCHITECTURE', 'SIZE', 'VERSION'];
@@ -105,7 +105,7 @@ async function listRemote(
 }
 
 /** `os=debian` matches a property. Any other word matches the displayed texts. */
-export function isAbout(
+export function matchesImageFilter(
   word: string,
   texts: readonly string[],
   properties: Readonly<Record<string, string>> = {},
@@ -127,7 +127,7 @@ export async function showImage(connection: ClusterConnection, word: string): Pr
     type: imageType({ metadata, spec, apiVersion: '', kind: '' }),
     architecture: status.architecture,
     size: humanizeBytes(status.sizeBytes),
-    source: nameSource({ spec }),
+    source: formatImageSource({ spec }),
     created: status.createdAt,
     added: metadata.creationTimestamp,
     expires: spec.expiresAt,
@@ -140,7 +140,7 @@ export async function showImage(connection: ClusterConnection, word: string): Pr
     description: spec.description,
     properties: status.properties,
   };
-  process.stdout.write(formatWhole(JSON.parse(JSON.stringify(text)) as object, 'yaml'));
+  process.stdout.write(formatJsonOrYaml(JSON.parse(JSON.stringify(text)) as object, 'yaml'));
 }
 
 /** Copies an image from a remote, or another image of the namespace. */
@@ -150,7 +150,7 @@ export async function copyOneImage(
   name: string | undefined,
   { autoUpdate, vm }: { readonly autoUpdate?: boolean; readonly vm?: boolean },
 ): Promise<void> {
-  const remote = parseRemoteWord(source);
+  const remote = parseRemoteImageRef(source);
   if (remote !== undefined) {
     console.error(
       `image "${await requireRemoteImage(connection, { ...remote, vm }, name, { autoUpdate })}" imported`,

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
-import { typeFor } from '../../api/image/remote-word.ts';
+import { imageTypeForVmFlag } from '../../api/image/remote-image-ref.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { waitForImage } from './fetch-image.ts';
@@ -24,11 +24,11 @@ export async function importOneImage(
   rootfs: string | undefined,
   { alias, vm }: ImportFlags,
 ): Promise<void> {
-  const name = alias ?? nameAfter(file);
+  const name = alias ?? imageNameFromPath(file);
   if (/^https?:\/\//.test(file)) {
-    const spec = { source: { url: file }, ...typeFor({ vm }) };
+    const spec = { source: { url: file }, ...imageTypeForVmFlag({ vm }) };
     await waitForImage(connection, await createObject(connection, images, name, { spec }));
-  } else await sendFiles(connection, name, rootfs === undefined ? [file] : [file, rootfs], typeFor({ vm }));
+  } else await sendFiles(connection, name, rootfs === undefined ? [file] : [file, rootfs], imageTypeForVmFlag({ vm }));
   console.error(`image "${name}" imported`);
 }
 
@@ -63,7 +63,7 @@ async function hash(files: readonly string[]): Promise<string> {
 }
 
 /** `debian-13` for `/tmp/Debian 13.tar.xz`. */
-export function nameAfter(file: string): string {
+export function imageNameFromPath(file: string): string {
   const stem = path.posix
     .basename(file)
     .toLowerCase()

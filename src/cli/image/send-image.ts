@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { images } from '../../api/generated/resources.ts';
-import { importerOf } from '../../api/image/image-source.ts';
+import { importingMemberOf } from '../../api/image/image-source.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -42,12 +42,12 @@ export async function sendImage(
   const query = metadataBytes === undefined ? '' : `?metadataBytes=${metadataBytes}`;
   const path = `${resourcePath(images, { name, namespace })}/content${query}`;
   try {
-    await waitUntil(connection, images, image, (seen) => importerOf(seen) !== undefined);
+    await waitUntil(connection, images, image, (seen) => importingMemberOf(seen) !== undefined);
     (await sendContent(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
   } catch (error) {
     // Delete the Image, because nothing else would upload the missing content.
     await clusterApi.delete(images, { name, namespace }, {}, signal);
     throw error;
   }
-  return importerOf(await waitForImage(connection, image));
+  return importingMemberOf(await waitForImage(connection, image));
 }

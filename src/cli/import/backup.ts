@@ -3,7 +3,7 @@ import { packTexts } from '../../base/tar/plain-files.ts';
 import type { LxdInstance, LxdSnapshot, LxdVolume } from '../../lxd/lxd-objects.ts';
 import type { Range } from '../../base/nameless-file.ts';
 import type { Spool } from './scratch-file.ts';
-import type { LeaveOut } from './tree-writer.ts';
+import type { ReportSkippedItem } from './tree-writer.ts';
 import type { LocalDisk } from './upload.ts';
 
 /** A backup written by another program, described in LXD's terms, which are then translated. */
@@ -20,7 +20,7 @@ export interface Backup {
   /** Settings that have no equivalent in LXD. */
   readonly left: readonly string[];
   /** Reads the whole file, and fails if it is incomplete. Returns the disks by snapshot name or `DataDisk.key`, with "" for the current disk. */
-  read(reading: Reading): Promise<ReadonlyMap<string, Disk>>;
+  read(reading: BackupReadContext): Promise<ReadonlyMap<string, Disk>>;
 }
 
 export interface DataDisk {
@@ -29,9 +29,9 @@ export interface DataDisk {
   readonly bytes: number;
 }
 
-export interface Reading {
+export interface BackupReadContext {
   readonly spool: Spool;
-  readonly leaveOut: LeaveOut;
+  readonly leaveOut: ReportSkippedItem;
   readonly report: (how: string) => void;
 }
 
@@ -43,7 +43,7 @@ export interface Disk {
 }
 
 /** A placeholder for a root disk whose source names no pool. The profiles' pool is used. */
-export const unnamedPool = 'pool-of-its-profiles';
+export const placeholderPoolName = 'pool-of-its-profiles';
 
 /** The only file in the tree of a VM or a block volume. */
 export const diskFile = 'root.img';

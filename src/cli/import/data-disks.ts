@@ -2,7 +2,7 @@ import { lacksFeature } from '../../api/cluster/features.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles, storageVolumes, clusters } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
@@ -11,7 +11,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { waitForVolume } from '../volume/volume-access.ts';
 import type { DataDisk } from './backup.ts';
 import type { FindDisk } from './read-backup.ts';
-import { cleanupMs, takeBack } from './take-back.ts';
+import { cleanupMs, rollBackImportedObject } from './roll-back-imported-object.ts';
 import { upload } from './upload.ts';
 import { clusterName } from '../../api/names.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
@@ -46,7 +46,7 @@ export async function planDataDisks(
     return [];
   }
   const known = await listIfAllowed(connection, profiles, namespace);
-  const { devices } = expandPresent(instance, (name) =>
+  const { devices } = expandWithExistingProfiles(instance, (name) =>
     known?.find(({ metadata }) => metadata.name === name),
   );
   const pool = devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
@@ -117,8 +117,8 @@ export async function attachDataDisks(
       signal,
     );
   } catch (cause) {
-    await takeBack(connection, instances, name, { uid });
-    for (const volume of created) await takeBack(connection, storageVolumes, volume);
+    await rollBackImportedObject(connection, instances, name, { uid });
+    for (const volume of created) await rollBackImportedObject(connection, storageVolumes, volume);
     throw new Error(`importing the further disks of ${name}, which has been deleted again`, { cause });
   }
 }

@@ -14,7 +14,7 @@ import type { StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
-import { showText } from '../../base/tar/entry.ts';
+import { printableText } from '../../base/tar/entry.ts';
 import { isoMetadata, wrapIso } from '../../restore/sources/iso-disk.ts';
 import { requireFreeName, withFreeAddresses } from '../../restore/plan/plan-import.ts';
 import { mapName } from '../../lxd/map-name.ts';
@@ -24,19 +24,19 @@ import { asClient, throwAsUsage } from '../shared/export-routes.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { measureDisk, type Backup } from './backup.ts';
 import { attachDataDisks, planDataDisks } from './data-disks.ts';
-import { fitInstance, type FitFlags, type Here } from './fit-instance.ts';
-import { fitSnapshots, type FittedSnapshot } from './fit-snapshots.ts';
+import { adaptInstanceToCluster, type AdaptInstanceFlags, type ExistingClusterObjects } from './adapt-instance-to-cluster.ts';
+import { adaptImportedSnapshots, type AdaptedSnapshot } from './adapt-imported-snapshots.ts';
 import { openBackup } from './open-backup.ts';
 import { openExport } from './open-export.ts';
 import { readBackup, type FindDisk } from './read-backup.ts';
 import { openSpool } from './scratch-file.ts';
 import { upload, type LocalDisks } from './upload.ts';
-import { choosePlace, type PlaceFlags } from '../instance/shared/choose-place.ts';
+import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from '../instance/shared/build-member-and-pool-changes.ts';
 import { applyOverrides } from '../instance/shared/override-spec.ts';
 import { listIfAllowed } from '../instance/shared/require-existing.ts';
 import type { SizeFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { requirePlace, type TargetFlags } from '../volume/volume-access.ts';
+import { requirePoolAndMember, type TargetFlags } from '../volume/volume-access.ts';
 import { formatYaml } from '../shared/yaml.ts';
 
 interface DryRunFlags {
@@ -48,7 +48,7 @@ export async function importAnyInstance(
   connection: ClusterConnection,
   file: string,
   given: string | undefined,
-  flags: DryRunFlags & FitFlags & PlaceFlags & SizeFlags,
+  flags: DryRunFlags & AdaptInstanceFlags & MemberAndPoolFlags & SizeFlags,
 ): Promise<void> {
   const backup = await openBackup({ file, signal: connection.signal }, 'instance');
   if (backup === undefined) {
@@ -82,7 +82,7 @@ async function importInstance(
   connection: ClusterConnection,
   file: string,
   given: string | undefined,
-  flags: FitFlags & PlaceFlags & SizeFlags,
+  flags: AdaptInstanceFlags & MemberAndPoolFlags & SizeFlags,
 ): Promise<void> {
   await using archive = await openExport(file);
   const { instance } = archive.index;
@@ -98,7 +98,7 @@ async function importInstance(
 
 function fitVolume(
   spec: StorageVolumeSpec,
-  { size, storage = spec.pool }: PlaceFlags & SizeFlags,
+  { size, storage = spec.pool }: MemberAndPoolFlags & SizeFlags,
 ): StorageVolumeSpec {
   return {
     ...spec,
@@ -109,7 +109,7 @@ function fitVolume(
 
 async function freeAddresses(connection: ClusterConnection, wanted: InstanceSpec): Promise<InstanceSpec> {
   const { spec, notes } = await withFreeAddresses(connection, wanted);
-  for (const note of notes) console.error(showText(note));
+  for (const note of notes) console.error(printableText(note));
   return spec;
 }
 
@@ -118,11 +118,11 @@ async function place(
   connection: ClusterConnection,
   name: string,
   spec: InstanceSpec,
-  flags: PlaceFlags & SizeFlags,
+  flags: MemberAndPoolFlags & SizeFlags,
 ): Promise<Instance> {
   const { apiVersion, kind } = instances;
   const head = { apiVersion, kind, metadata: { name, namespace: connection.namespace } };
-  const { placement, devices } = await choosePlace(connection, { ...head, spec }, flags);
+  const { placement, devices } = await buildMemberAndPoolChanges(connection, { ...head, spec }, flags);
   const placed = structuredClone({
     ...spec,
     image: 'import',
@@ -139,14 +139,14 @@ async function planInstance(
   connection: ClusterConnection,
   backup: Backup,
   { file, given }: { readonly file: string; readonly given: string | undefined },
-  flags: FitFlags & PlaceFlags & SizeFlags,
+  flags: AdaptInstanceFlags & MemberAndPoolFlags & SizeFlags,
 ) {
   const { clusterApi, signal } = connection;
   if (backup.instance === undefined)
     throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
   await requireFreeName(asClient(connection), name).catch(throwAsUsage);
-  const { spec: fitted, left, notes } = fitInstance(backup.instance, flags, await lookAround(connection));
+  const { spec: fitted, left, notes } = adaptInstanceToCluster(backup.instance, flags, await lookAround(connection));
   // An address that was given with -d is not replaced.
   const spec = flags.device.length > 0 ? fitted : await freeAddresses(connection, fitted);
   const snapshots = announce(backup, file, left, notes);
@@ -160,7 +160,7 @@ async function planInstance(
   return { wanted, snapshots };
 }
 
-async function lookAround(connection: ClusterConnection): Promise<Here> {
+async function lookAround(connection: ClusterConnection): Promise<ExistingClusterObjects> {
   const names = async (resource: Resource<KubernetesObject>) =>
     (await listIfAllowed(connection, resource, connection.namespace))?.map(({ metadata }) => metadata.name);
   return {
@@ -183,7 +183,7 @@ export async function importAnyVolume(
   const backup = isIso ? undefined : await openBackup({ file, signal: connection.signal }, 'volume');
   if (backup === undefined && flags.dryRun === true)
     throw new UsageError('--dry-run is not supported for ISO images and Muster exports');
-  await requirePlace(connection, pool, flags.target);
+  await requirePoolAndMember(connection, pool, flags.target);
   if (backup === undefined)
     return (isIso ? importIso : importVolume)(connection, { pool, file, given }, flags);
   if (backup.volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
@@ -249,14 +249,14 @@ async function importIso(
 }
 
 function announce(backup: Backup, file: string, left: readonly string[], notes: readonly string[]) {
-  const fitted = fitSnapshots(backup.snapshots, systemClock.now());
+  const fitted = adaptImportedSnapshots(backup.snapshots, systemClock.now());
   const lacking = [...left, ...backup.left].map((what) => `Not supported: ${what}`);
   for (const line of [`${file} is ${backup.what}`, ...lacking, ...notes, ...fitted.notes])
-    console.error(showText(line));
+    console.error(printableText(line));
   return fitted.snapshots;
 }
 
-async function collectDisks(findDisk: FindDisk, snapshots: readonly FittedSnapshot[]): Promise<LocalDisks> {
+async function collectDisks(findDisk: FindDisk, snapshots: readonly AdaptedSnapshot[]): Promise<LocalDisks> {
   const converted = [];
   for (const { was, ...snapshot } of snapshots) converted.push({ ...snapshot, disk: await findDisk(was) });
   return { disk: await findDisk(''), snapshots: converted };

@@ -6,9 +6,9 @@ import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
 import { maxYamlBytes } from './lxd/parse-index.ts';
 import { openContent, type Source } from './open-content.ts';
-import { openMachineDisk } from './open-machine-disk.ts';
+import { openVmDiskImage } from './open-vm-disk-image.ts';
 import { openOva } from './open-ova.ts';
-import { openFiles, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
+import { openTarballAsVolume, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
 import { readText, type Entry } from '../../base/tar/entry.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
@@ -49,7 +49,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
     const format = detectDisk(head) ?? (isData ? 'raw' : undefined);
     if (format !== undefined && format !== 'raw' && wanted === 'volume')
       throw new Error(`it is a ${format} disk; convert one that you trust with "qemu-img convert -O raw"`);
-    if (format !== undefined) return openMachineDisk(source, name, format, content.sizeBytes);
+    if (format !== undefined) return openVmDiskImage(source, name, format, content.sizeBytes);
     const [, why] = refusals.find(([mark]) => mark.test(head.toString('latin1'))) ?? [];
     throw new Error(why ?? 'it is neither a tar archive nor a disk with a partition table, or it is damaged');
   }
@@ -59,7 +59,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   if (wanted === 'instance' && /^[^/]+\.(ovf|mf|cert|vmdk)$/i.test(first?.name ?? ''))
     return await openOva(source, name);
   if (!isExportEntry(first?.name ?? ''))
-    return wanted === 'instance' ? openRootFileSystem(source, name) : openFiles(source, name);
+    return wanted === 'instance' ? openRootFileSystem(source, name) : openTarballAsVolume(source, name);
   if (content.compression === undefined) return undefined;
   throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);
 }

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { UsageError } from '../../base/usage-error.ts';
-import { readTool } from './read-tool.ts';
+import { streamProgramOutput } from './stream-program-output.ts';
 import { readRange } from '../../base/nameless-file.ts';
 import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
@@ -54,9 +54,9 @@ export async function openContent({ file, signal, report }: Source): Promise<Con
     const whole = readRange(handle, { start: 0, end: sizeBytes });
     const input = count(whole, (bytes) => `${Math.floor((100 * bytes) / sizeBytes)} %`);
     if (compression === undefined) return input;
-    if (compression.name !== 'squashfs') return readTool({ ...compression, input }, signal);
+    if (compression.name !== 'squashfs') return streamProgramOutput({ ...compression, input }, signal);
     // The tool needs to seek, so it opens the file itself.
-    const output = readTool({ ...compression, words: [...compression.words, resolve(file)] }, signal);
+    const output = streamProgramOutput({ ...compression, words: [...compression.words, resolve(file)] }, signal);
     return count(output, (bytes) => `${Math.floor(bytes / 1024 ** 2)} MiB`);
   };
   const chunks = read();

@@ -5,13 +5,13 @@ import { createGunzip } from 'node:zlib';
 import { detectDisk, diskHeaderBytes } from '../../api/image/disk-format.ts';
 import type { Range } from '../../base/nameless-file.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
-import { readText, showName, showText, type Entry } from '../../base/tar/entry.ts';
+import { readText, printableEntryName, printableText, type Entry } from '../../base/tar/entry.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
-import type { Backup, Disk, Reading, DataDisk } from './backup.ts';
+import type { Backup, Disk, BackupReadContext, DataDisk } from './backup.ts';
 import { openContent, type Source } from './open-content.ts';
 import { parseOvf, type DiskFile } from './parse-ovf.ts';
 import { spoolAll, type Spool } from './scratch-file.ts';
-import { packRawDisk } from './open-machine-disk.ts';
+import { packRawDisk } from './open-vm-disk-image.ts';
 
 const maxOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
@@ -26,7 +26,7 @@ export async function openOva(source: Source, name: string): Promise<Backup> {
     ...others.flatMap(({ file }) => (file ? [[keyOf(file), file] as const] : [])),
   ]);
   const dataDisks = others.map(({ file, bytes }) => ({ key: file && keyOf(file), bytes }));
-  const read = (reading: Reading) => readDisks(source, files, dataDisks, reading);
+  const read = (reading: BackupReadContext) => readDisks(source, files, dataDisks, reading);
   return { what: 'an OVA', instance, dataDisks, snapshots: [], left, read };
 }
 
@@ -53,7 +53,7 @@ async function readDisks(
   source: Source,
   files: ReadonlyMap<string, DiskFile>,
   dataDisks: readonly DataDisk[],
-  reading: Reading,
+  reading: BackupReadContext,
 ): Promise<ReadonlyMap<string, Disk>> {
   const { spool, report } = reading;
   await using content = await openContent({ ...source, report });
@@ -67,13 +67,13 @@ async function readDisks(
   const disks = new Map<string, Disk>();
   for (const [key, { name }] of files) {
     const found = spooled.get(name);
-    if (found === undefined) throw new Error(`it lacks its disk ${showText(name)}`);
+    if (found === undefined) throw new Error(`it lacks its disk ${printableText(name)}`);
     const { digests, hasSignature, range, sizeBytes } = found;
     // A raw data disk may have no partition table, so only its size identifies it.
     const declared = dataDisks.find((one) => one.key === key)?.bytes;
     if (!hasSignature && declared !== sizeBytes) {
       const asRaw = declared === undefined ? '' : `, which would have ${declared} bytes and not ${sizeBytes}`;
-      throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw${asRaw}`);
+      throw new Error(`its disk ${printableText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw${asRaw}`);
     }
     verifyDisk(manifest, name, digests);
     const open = () => spool.read([range]);
@@ -96,7 +96,7 @@ async function spoolFile(entry: Entry, { isGzipped }: DiskFile, spool: Spool): P
     let end = 0;
     for await (const { at, bytes } of entry.content) {
       if (at !== end)
-        throw new Error(`${showName(entry.name)} is stored as a sparse file, which an OVA cannot have`);
+        throw new Error(`${printableEntryName(entry.name)} is stored as a sparse file, which an OVA cannot have`);
       end += bytes.length;
       for (const [, hash] of hashes) hash.update(bytes);
       yield bytes;
@@ -119,9 +119,9 @@ function verifyDisk(manifest: string, href: string, digests: ReadonlyMap<string,
   const [, algorithm = '', , digest = ''] = lines.find(([, , name = '']) => isSameFile(name, href)) ?? [];
   const actual = digests.get(algorithm.toLowerCase().replace(/2?-/, ''));
   if (actual === undefined)
-    throw new Error(`its manifest has no SHA1, SHA256 or SHA512 checksum of its disk ${showText(href)}`);
+    throw new Error(`its manifest has no SHA1, SHA256 or SHA512 checksum of its disk ${printableText(href)}`);
   if (actual !== digest.toLowerCase())
-    throw new Error(`its disk ${showText(href)} does not match the checksum in its manifest`);
+    throw new Error(`its disk ${printableText(href)} does not match the checksum in its manifest`);
 }
 
 async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -1,7 +1,7 @@
 import { machine } from 'node:os';
 import type { LxdInstance } from '../../lxd/lxd-objects.ts';
-import { packMetadata, spooledDisk, type Backup, type Disk, type Reading } from './backup.ts';
-import { within } from './lxd/layout.ts';
+import { packMetadata, spooledDisk, type Backup, type Disk, type BackupReadContext } from './backup.ts';
+import { relativeEntryName } from './lxd/layout.ts';
 import { openContent, type Source } from './open-content.ts';
 import { parsePctConfig } from './parse-pct-config.ts';
 import type { Entry } from '../../base/tar/entry.ts';
@@ -13,17 +13,17 @@ export const pctConfigEntry = 'etc/vzdump/pct.conf';
 /** Opens a container dump written by Proxmox's `vzdump`. */
 export function openVzdump(source: Source, name: string, pctConfig: string): Backup {
   const { instance, left } = parsePctConfig(pctConfig, name);
-  const read = (reading: Reading) =>
+  const read = (reading: BackupReadContext) =>
     readTree(source, reading, instance, ({ name: path }) => {
       if (path === 'etc/vzdump/pct.fw') reading.leaveOut('its firewall rules', 'pct.fw');
-      return within('etc/vzdump', path) === undefined;
+      return relativeEntryName('etc/vzdump', path) === undefined;
     });
   return { what: 'a Proxmox dump', instance, snapshots: [], left, read };
 }
 
 export function openRootFileSystem(source: Source, name: string): Backup {
   const instance: LxdInstance = { name, profiles: ['default'] };
-  async function read(reading: Reading) {
+  async function read(reading: BackupReadContext) {
     const seen = { system: false };
     const disks = await readTree(source, reading, instance, ({ name: path }) => {
       if (path === 'metadata.yaml') throw new Error('it is an image; use "muster image import"');
@@ -36,14 +36,14 @@ export function openRootFileSystem(source: Source, name: string): Backup {
   return { what: 'a root file system', instance, snapshots: [], left: [], read };
 }
 
-export function openFiles(source: Source, name: string): Backup {
-  const read = (reading: Reading) => readTree(source, reading, {}, () => true);
+export function openTarballAsVolume(source: Source, name: string): Backup {
+  const read = (reading: BackupReadContext) => readTree(source, reading, {}, () => true);
   return { what: 'an archive of files', volume: { name }, snapshots: [], left: [], read };
 }
 
 async function readTree(
   source: Source,
-  { spool, leaveOut, report }: Reading,
+  { spool, leaveOut, report }: BackupReadContext,
   { architecture = machine() }: Pick<LxdInstance, 'architecture'>,
   isWanted: (entry: Entry) => boolean,
 ): Promise<ReadonlyMap<string, Disk>> {

@@ -20,7 +20,7 @@ const tags = { owner: 1, user: 2, ownGroup: 4, group: 8, mask: 16, other: 32 } a
 const noId = 0xffff_ffff;
 
 /** Without idmapped mounts, LXD shifts the owners on the disk and exports them shifted. IDs outside the ranges are unchanged. */
-export function unshift(entry: Entry, ranges: readonly IdRange[]): Entry {
+export function unshiftOwnerIds(entry: Entry, ranges: readonly IdRange[]): Entry {
   if (ranges.length === 0) return entry;
   const inside = (side: 'isUser' | 'isGroup', id: number): number => {
     const range = ranges.find((one) => one[side] && id >= one.hostId && id < one.hostId + one.count);

@@ -1,10 +1,10 @@
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
-import { machineDefaults } from '../../api/instance/machines.ts';
+import { vmDefaults } from '../../api/instance/machines.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { mebibyte } from '../../base/sizes.ts';
-import { showText } from '../../base/tar/entry.ts';
-import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
-import { unnamedPool } from './backup.ts';
+import { printableText } from '../../base/tar/entry.ts';
+import type { LxdInstance, LxdConfigMap } from '../../lxd/lxd-objects.ts';
+import { placeholderPoolName } from './backup.ts';
 
 export interface DiskFile {
   readonly name: string;
@@ -40,7 +40,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
   const ofType = (type: string) => items.filter((item) => textOf(item, 'ResourceType') === type);
   const [root, ...others] = ofType(types.disk).map((item) => describeDisk(envelope, item));
   if (root?.name === undefined) throw new Error('its first disk has no file in the archive');
-  if (root.refusal !== undefined) throw new Error(`its disk ${showText(root.name)} ${root.refusal}`);
+  if (root.refusal !== undefined) throw new Error(`its disk ${printableText(root.name)} ${root.refusal}`);
   const [cpu] = ofType(types.cpu);
   const [memory] = ofType(types.memory);
   const size = `${Math.ceil(root.bytes / mebibyte)}MiB`;
@@ -54,8 +54,8 @@ export function parseOvf(text: string, fileName: string): Appliance {
       ...describeFirmware(system),
     },
     devices:
-      root.bytes > machineDefaults.diskBytes
-        ? { root: { type: 'disk', path: '/', pool: unnamedPool, size } }
+      root.bytes > vmDefaults.diskBytes
+        ? { root: { type: 'disk', path: '/', pool: placeholderPoolName, size } }
         : {},
     // Treated as if from a profile, so that a NIC whose network does not exist here follows the local profiles.
     expanded_devices: Object.fromEntries(
@@ -94,7 +94,7 @@ function parseEnvelope(text: string): XmlElement | undefined {
   } catch (error) {
     const [why = ''] = describeError(error).split('\n');
     // The error is not attached as the cause, because it quotes the file.
-    throw new Error(`its OVF descriptor is not valid XML: ${showText(why)}`);
+    throw new Error(`its OVF descriptor is not valid XML: ${printableText(why)}`);
   }
 }
 
@@ -145,14 +145,14 @@ function describeDisk(envelope: XmlElement | undefined, item: XmlElement) {
   };
 }
 
-function describeNic(item: XmlElement): Values {
+function describeNic(item: XmlElement): LxdConfigMap {
   const digits = textOf(item, 'Address')?.replaceAll(/[:-]/g, '') ?? '';
   const hwaddr = /^[\da-f]{12}$/i.test(digits) ? digits.toLowerCase().replaceAll(/..(?!$)/g, '$&:') : '';
   return { type: 'nic', network: textOf(item, 'Connection') ?? 'none', hwaddr };
 }
 
 /** The standard does not cover these settings, so VMware and VirtualBox each have their own extension. */
-function describeFirmware(system: XmlElement): Values {
+function describeFirmware(system: XmlElement): LxdConfigMap {
   const settings = new Map(
     findAll(system, 'Config').map((one) => [attributeOf(one, 'key'), attributeOf(one, 'value')]),
   );
@@ -175,7 +175,7 @@ function readMemoryBytes(item: XmlElement): number {
 function readQuantity(item: XmlElement, what: string): number {
   const text = textOf(item, 'VirtualQuantity') ?? '';
   if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
-  throw new Error(`its ${what} is "${showText(text.slice(0, 40))}"`);
+  throw new Error(`its ${what} is "${printableText(text.slice(0, 40))}"`);
 }
 
 /** DSP0004's "byte * 2^20", or the older "MegaBytes". */
@@ -186,7 +186,7 @@ function readUnit(unit: string): number {
     ? Number(base) ** Number(exponent)
     : unitBytes[unit.toLowerCase().replace(/bytes?$/, '')];
   if (typeof bytes === 'number') return bytes;
-  throw new Error(`it has the unknown unit "${showText(unit.slice(0, 40))}"`);
+  throw new Error(`it has the unknown unit "${printableText(unit.slice(0, 40))}"`);
 }
 
 function nameOf({ name }: XmlElement): string {

@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring';
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
-import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
+import type { LxdInstance, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -20,7 +20,7 @@ export function parsePctConfig(
   const left: string[] = [];
   const config: Record<string, string> =
     said.get('unprivileged') === '1' ? {} : { 'security.privileged': 'true' };
-  const nics: Record<string, Values> = {};
+  const nics: Record<string, LxdConfigMap> = {};
   for (const [key, value] of said) {
     if (/^net\d+$/.test(key)) {
       const fields = splitFields(value);
@@ -52,7 +52,7 @@ export function parsePctConfig(
   return { instance, left };
 }
 
-function describeSetting(key: string, value: string): Values | undefined {
+function describeSetting(key: string, value: string): LxdConfigMap | undefined {
   if (key === 'cores') return { 'limits.cpu': value };
   if (key === 'memory') return { 'limits.memory': `${value}MiB` };
   if (key === 'swap') return { 'limits.memory.swap': value === '0' ? 'false' : `${value}MiB` };
@@ -68,7 +68,7 @@ function describeLeft(key: string, value: string): string {
   return `${key} (the files of ${fields.get('mp') ?? 'it'} ${fate})`;
 }
 
-function describeNic(fields: Fields): Values {
+function describeNic(fields: Fields): LxdConfigMap {
   const { bridge = 'none', name = '', hwaddr = '', mtu = '' } = Object.fromEntries(fields);
   return { type: 'nic', network: bridge, name, hwaddr, mtu };
 }

@@ -2,7 +2,7 @@ import { openQuietProgress } from '../shared/progress-line.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { measureDisk, readDisk, type Backup, type Disk } from './backup.ts';
 import type { Spool } from './scratch-file.ts';
-import { showText } from '../../base/tar/entry.ts';
+import { printableText } from '../../base/tar/entry.ts';
 import type { LocalDisk } from './upload.ts';
 
 /** Takes the snapshot's original name, a data disk's key, or "" for the current disk. */
@@ -29,7 +29,7 @@ export async function readBackup(
     console.error(`Skipped: ${what} (${example}${count > 1 ? `, and ${count - 1} more` : ''})`);
   return (name) => {
     const disk = disks.get(name);
-    if (disk === undefined) throw new Error(`${file} lacks the disk of ${showText(name)}`);
+    if (disk === undefined) throw new Error(`${file} lacks the disk of ${printableText(name)}`);
     return measureDisk(() => readDisk(disk), disk.metadata?.length ?? 0, signal);
   };
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { createTreeCheck } from '../../base/tar/check-tree.ts';
-import { showName, type Entry } from '../../base/tar/entry.ts';
+import { printableEntryName, type Entry } from '../../base/tar/entry.ts';
 import { withoutHoles } from '../../base/tar/find-holes.ts';
 import { formatHeaders } from '../../base/tar/format-headers.ts';
 import { tarEnd, tarPadding } from '../../base/tar/header.ts';
@@ -18,7 +18,7 @@ export interface TreeWriter {
 }
 
 /** Called for each item that is left out, with its category and its name. */
-export type LeaveOut = (what: string, example: string) => void;
+export type ReportSkippedItem = (what: string, example: string) => void;
 
 const batchBytes = 1024 ** 2;
 const compress = promisify(gzip);
@@ -27,7 +27,7 @@ const compress = promisify(gzip);
  * Each batch is gzipped separately, so that a large file's header, which is known only after its data, can be placed before
  * it.
  */
-export function createTreeWriter(spool: Spool, leaveOut: LeaveOut): TreeWriter {
+export function createTreeWriter(spool: Spool, leaveOut: ReportSkippedItem): TreeWriter {
   const ranges: Range[] = [];
   const check = createTreeCheck();
   let batch = { parts: [] as Uint8Array[], sizeBytes: 0 };
@@ -68,17 +68,17 @@ export function createTreeWriter(spool: Spool, leaveOut: LeaveOut): TreeWriter {
 }
 
 /** Drops device nodes and trusted attributes, which a user namespace's root cannot create. Those in /dev are dropped silently. */
-function keepServed(entry: Entry, leaveOut: LeaveOut): Entry | undefined {
+function keepServed(entry: Entry, leaveOut: ReportSkippedItem): Entry | undefined {
   const { name, type, isWhiteout, records } = entry;
   if ((type === 'char' || type === 'block') && !isWhiteout) {
-    if (!name.startsWith('dev/')) leaveOut('device nodes', `/${showName(name)}`);
+    if (!name.startsWith('dev/')) leaveOut('device nodes', `/${printableEntryName(name)}`);
     return undefined;
   }
   if (records.size === 0) return entry;
   const kept = new Map([...records].filter(([key]) => !key.startsWith('SCHILY.xattr.trusted.')));
-  if (kept.size < records.size) leaveOut('attributes trusted.*', `of /${showName(name)}`);
+  if (kept.size < records.size) leaveOut('attributes trusted.*', `of /${printableEntryName(name)}`);
   return withAclsAsAttributes({ ...entry, records: kept }, findId, (rule) =>
-    leaveOut('ACL entries for names that this host does not know', `${showName(rule)} of /${showName(name)}`),
+    leaveOut('ACL entries for names that this host does not know', `${printableEntryName(rule)} of /${printableEntryName(name)}`),
   );
 }
 

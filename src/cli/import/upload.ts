@@ -12,7 +12,7 @@ import {
 } from '../../api/formats/export-index.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
-import { showText } from '../../base/tar/entry.ts';
+import { printableText } from '../../base/tar/entry.ts';
 import { tarEnd } from '../../base/tar/header.ts';
 import { streamFile } from '../../base/tar/plain-files.ts';
 import { importArchive } from '../../restore/run-import.ts';
@@ -22,7 +22,7 @@ import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { asClient, findSubresource, throwAsUsage } from '../shared/export-routes.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
-import { takeBack } from './take-back.ts';
+import { rollBackImportedObject } from './roll-back-imported-object.ts';
 
 export interface LocalDisk {
   readonly described: ExportedDisk;
@@ -61,7 +61,7 @@ export async function upload(
   {
     using progress = openQuietProgress();
     const report = (status: ImportStatus): void => {
-      if (statuses.length === 0) for (const note of status.notes) console.error(showText(note));
+      if (statuses.length === 0) for (const note of status.notes) console.error(printableText(note));
       statuses[0] = status;
       if (status.phase === 'Running' && status.message !== undefined) progress.show(status.message);
     };
@@ -80,7 +80,7 @@ export async function upload(
   const [{ phase, message, member = 'its member', uid } = {}] = statuses;
   if (phase === 'Failed') throw new Error(message);
   if (phase !== 'Succeeded' && isAtomic && connection.signal.aborted && uid !== undefined) {
-    await takeBack(connection, snapshotSources[kind], name, { uid });
+    await rollBackImportedObject(connection, snapshotSources[kind], name, { uid });
     throw new Error(`the import was interrupted, and ${name} has been deleted again`);
   }
   if (phase !== 'Succeeded')
@@ -89,7 +89,7 @@ export async function upload(
     );
   await complete?.();
   if (isQuiet) return;
-  for (const volume of disks.volumes ?? []) console.error(`Volume ${showText(volume.name)} imported`);
+  for (const volume of disks.volumes ?? []) console.error(`Volume ${printableText(volume.name)} imported`);
   const count = `with ${disks.snapshots.length} snapshots`;
   console.error(
     kind === 'Instance'

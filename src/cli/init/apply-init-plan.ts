@@ -14,7 +14,7 @@ import { withCluster } from '../shared/cluster-connection.ts';
 import { maasMachineAnnotation, storeMaasServer } from '../host/maas/maas-server.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { putObject } from './put-object.ts';
-import { readHeldMember } from './read-held-member.ts';
+import { readExistingMember } from './read-existing-member.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
@@ -55,7 +55,7 @@ const reportEveryMs = 30_000;
 export async function applyInitPlan(plan: InitPlan, deps: InitDeps): Promise<void> {
   const { daemon, dataDir, report } = deps;
   const name = nameOf(plan);
-  const holder = readHeldMember(dataDir)?.name;
+  const holder = readExistingMember(dataDir)?.name;
   if (holder !== undefined) {
     if (holder !== name) {
       throw new UsageError(

@@ -3,8 +3,8 @@ import path from 'node:path';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import { systemClock } from '../../base/clock.ts';
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
-import { findUserProblem } from '../../base/find-user-problem.ts';
-import { lookUpQuestions } from '../../membership/client/find-reachable-member.ts';
+import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
+import { fetchMemberConfigQuestions } from '../../membership/client/find-reachable-member.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
@@ -19,7 +19,7 @@ import type { JoinLookups } from './join-lookups.ts';
 import { parsePreseed } from './parse-preseed.ts';
 import { planInit, type BootstrapPlan } from './plan.ts';
 import type { Preseed } from './preseed.ts';
-import { readHeldMember } from './read-held-member.ts';
+import { readExistingMember } from './read-existing-member.ts';
 import { surveyHost } from './survey-host.ts';
 import { openTerminalPrompter } from './terminal-prompter.ts';
 import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
@@ -41,7 +41,7 @@ export interface InitFlags {
 
 /** Makes this host a member of a new or an existing cluster. */
 export async function initHost(flags: InitFlags): Promise<void> {
-  const userProblem = findUserProblem('muster init');
+  const userProblem = findNonRootUserProblem('muster init');
   if (userProblem !== undefined) throw new UsageError(userProblem);
   const { dataDir } = flags;
   await refuseLockedDataDir(dataDir);
@@ -50,9 +50,9 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const report: (line: string) => void = console.error;
   const notes = new Set<string>();
   const note = (text: string): void => void notes.add(text);
-  const isNew = flags.preseed !== undefined && readHeldMember(dataDir) === undefined;
+  const isNew = flags.preseed !== undefined && readExistingMember(dataDir) === undefined;
   const options = { validate: validateOffline, note, newHost: isNew ? detectResources() : undefined };
-  const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host, options);
+  const plan = planForExistingMember(flags) ?? planInit(await readPreseed(flags), host, options);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
@@ -72,11 +72,11 @@ export async function initHost(flags: InitFlags): Promise<void> {
 }
 
 /** A host that is already a member is asked no questions, because its answers would be ignored. */
-export function planHeldMember({
+export function planForExistingMember({
   dataDir,
   preseed,
 }: Pick<InitFlags, 'dataDir' | 'preseed'>): BootstrapPlan | undefined {
-  const held = preseed === undefined ? readHeldMember(dataDir) : undefined;
+  const held = preseed === undefined ? readExistingMember(dataDir) : undefined;
   if (held === undefined) return undefined;
   const { name, address } = held;
   return { kind: 'bootstrap', name, address, clientAddresses: [], objects: [] };
@@ -96,7 +96,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
     findListeningProblem,
     ways: describeWays(asker),
     lookUpQuestions: (token, address) =>
-      lookUpQuestions(
+      fetchMemberConfigQuestions(
         { token: decodeJoinToken(token), address, keyPem: readMemberKey(dataDir), report: console.error },
         systemClock,
       ),

@@ -1,4 +1,4 @@
-import { Fields } from '../../documents/fields.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
@@ -11,7 +11,7 @@ import type { Preseed, PreseedCluster, PreseedNetwork } from './preseed.ts';
 /** Reads a preseed as LXD 3 to 6 and Incus print it. Every field is understood, or refused with its line. */
 export function parsePreseed(text: string, file = 'preseed'): Preseed {
   const source = parseDocument(text, file);
-  const root = new Fields(source);
+  const root = new MapFieldReader(source);
   const cluster = root.has('cluster') ? parseCluster(root.map('cluster')) : undefined;
   const preseed = {
     source,
@@ -33,7 +33,7 @@ export function parsePreseed(text: string, file = 'preseed'): Preseed {
   return preseed as Preseed; // `readBody` sets no field to undefined
 }
 
-function readEntry(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>) {
+function readEntry(fields: MapFieldReader, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>) {
   const body = readBody(fields, form);
   const project = fields.text('project') ?? '';
   return {
@@ -45,13 +45,13 @@ function readEntry(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOn
 }
 
 /** In Muster, networks are cluster-scoped. */
-function parseNetwork(fields: Fields): PreseedNetwork {
+function parseNetwork(fields: MapFieldReader): PreseedNetwork {
   const { project = 'default', type = 'bridge', ...network } = readEntry(fields, networkForm);
   if (project !== 'default') throw fields.problem('project', `"${project}" is not supported: use "default"`);
   return { ...network, type };
 }
 
-function parseCluster(fields: Fields): PreseedCluster {
+function parseCluster(fields: MapFieldReader): PreseedCluster {
   const optional = {
     serverName: fields.text('server_name'),
     serverAddress: fields.text('server_address'),

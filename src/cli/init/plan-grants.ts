@@ -1,10 +1,10 @@
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { networks, profiles } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import {
   findHostAccess,
-  listDenied,
+  listDeniedHostAccess,
   listNetworkGrants,
   type HostGrant,
 } from '../../api/instance/host-access.ts';
@@ -18,9 +18,9 @@ export function planGrants(object: KubernetesObject): readonly HostGrant[] {
   if (object.kind === networks.kind) return listNetworkGrants(object as Network); // the kind was checked
   if (object.kind !== profiles.kind) return [];
   const { name, namespace = '' } = object.metadata;
-  const asked = expandPresent({ spec: { profiles: [name] } }, () => object as Profile); // the kind was checked
+  const asked = expandWithExistingProfiles({ spec: { profiles: [name] } }, () => object as Profile); // the kind was checked
   const fields = Map.groupBy(
-    listDenied(asked, findHostAccess(undefined, object.metadata)),
+    listDeniedHostAccess(asked, findHostAccess(undefined, object.metadata)),
     ({ field }) => field,
   );
   const granted = [...fields].map(([field, denials]) => {

@@ -14,9 +14,9 @@ import { readAddresses, readClientAddresses, withPort, type HostDefaults } from 
 import { replaceFanKeys } from './fan-keys.ts';
 import { planGrants } from './plan-grants.ts';
 import { requireResources, type NewHost } from './require-resources.ts';
-import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
+import { withKeyErrorPath, withKeyErrorLocation, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../shared/format-error.ts';
-import { translatePreseed, trustPasswordKey, type Translated } from './translate.ts';
+import { translatePreseed, trustPasswordKey, type TranslatedPreseedObject } from './translate.ts';
 
 /** What `muster init` will do to this host. */
 export type InitPlan = BootstrapPlan | JoinPlan;
@@ -76,10 +76,10 @@ export function planInit(
   }
   if (cluster !== undefined) checkBootstrap(cluster);
   const name = cluster?.serverName ?? host.name;
-  return inDocument(preseed.source, () => {
+  return withKeyErrorLocation(preseed.source, () => {
     const addresses = readAddresses(preseed.config, host);
     const networks = preseed.networks.map((network, index) =>
-      atKey(['networks', String(index)], () => withDefaults(replaceFanKeys(network, host), host)),
+      withKeyErrorPath(['networks', String(index)], () => withDefaults(replaceFanKeys(network, host), host)),
     );
     const translated = translatePreseed({ ...preseed, networks }, name, note);
     if (validate !== undefined)
@@ -103,7 +103,7 @@ export function planInit(
 }
 
 /** Returns the grants of an object in a form that can be validated. */
-function asClusterPatch({ object, locate }: Translated): readonly Translated[] {
+function asClusterPatch({ object, locate }: TranslatedPreseedObject): readonly TranslatedPreseedObject[] {
   const hostAccess = planGrants(object);
   const { apiVersion, kind } = clusters;
   const patch = { apiVersion, kind, metadata: { name: clusterName }, spec: { hostAccess } };
@@ -112,7 +112,7 @@ function asClusterPatch({ object, locate }: Translated): readonly Translated[] {
 
 function listPatches(
   { networks }: Preseed,
-  translated: readonly Translated[],
+  translated: readonly TranslatedPreseedObject[],
 ): ReadonlyMap<KubernetesObject, KubernetesObject> {
   return new Map(
     translated.flatMap(({ object, locate }) => {
@@ -147,7 +147,7 @@ function listUnusedByJoin({
 }
 
 function requireValid(
-  translated: readonly Translated[],
+  translated: readonly TranslatedPreseedObject[],
   validate: NonNullable<PlanOptions['validate']>,
 ): void {
   const causes = validate(translated.map(({ object }) => object));

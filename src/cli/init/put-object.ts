@@ -11,7 +11,7 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { isSameRequest } from '../../runtime/commit.ts';
+import { hasSameDesiredState } from '../../runtime/commit.ts';
 
 const made: readonly Resource<KubernetesObject>[] = [
   clusterGroups,
@@ -47,7 +47,7 @@ export async function putObject(
   }
   const options = { fieldManager: 'muster-init' };
   const after = await clusterApi.mergePatch(resource, objectName, patch, options, signal);
-  return isSameRequest(stored, after) ? 'unchanged' : 'changed';
+  return hasSameDesiredState(stored, after) ? 'unchanged' : 'changed';
 }
 
 function resourceOf(kind: string): Resource<KubernetesObject> {

@@ -3,7 +3,7 @@ import type { ProfileSpec } from '../../api/generated/profile.ts';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { KeyError } from '../../lxd/key-error.ts';
-import type { Translated } from './translate.ts';
+import type { TranslatedPreseedObject } from './translate.ts';
 
 /** The resources of a host that is not yet a member. Its cluster will have only what the preseed names. */
 export interface NewHost {
@@ -12,13 +12,13 @@ export interface NewHost {
 }
 
 interface Typed<Spec> {
-  readonly one: Translated;
+  readonly one: TranslatedPreseedObject;
   readonly name: string;
   readonly spec: Spec;
 }
 
 /** Throws a `KeyError` for a pool, network, interface or disk that neither the preseed nor the host has. */
-export function requireResources(translated: readonly Translated[], host: NewHost): void {
+export function requireResources(translated: readonly TranslatedPreseedObject[], host: NewHost): void {
   const ofKind = <Spec>(kind: string): readonly Typed<Spec>[] =>
     translated
       .filter(({ object }) => object.kind === kind)
@@ -40,13 +40,13 @@ export function requireResources(translated: readonly Translated[], host: NewHos
     }
 }
 
-function requireDisk(pool: Translated, { members }: StoragePoolSpec, { hasPath }: NewHost): void {
+function requireDisk(pool: TranslatedPreseedObject, { members }: StoragePoolSpec, { hasPath }: NewHost): void {
   const source = members?.[0]?.source;
   if (source?.startsWith('/dev/') === true && !hasPath(source))
     refuse(pool, 'spec.config', `this host has no disk ${source}`);
 }
 
-function requireParent(network: Translated, spec: Network['spec'], interfaces: readonly string[]): void {
+function requireParent(network: TranslatedPreseedObject, spec: Network['spec'], interfaces: readonly string[]): void {
   // As in LXD, the parent of a profile's NIC is only needed when an instance starts.
   if (network.locate('')[0] !== 'networks') return;
   const parent = spec.members?.[0]?.parent ?? spec.parent;
@@ -65,7 +65,7 @@ function describeMissing(
 }
 
 /** Throws a `KeyError` at the preseed key behind `field`, unless `problem` is undefined. */
-function refuse({ object, locate }: Translated, field: string, problem: string | undefined): void {
+function refuse({ object, locate }: TranslatedPreseedObject, field: string, problem: string | undefined): void {
   if (problem !== undefined)
     throw new KeyError(locate(field), `${object.kind} "${object.metadata.name}": ${problem}`);
 }

@@ -17,18 +17,18 @@ import { describeParentNetwork, nameParentNetwork } from '../../lxd/describe-par
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
 import {
-  findOrigin,
+  findLxdKeyOfField,
   translateCommon,
   type LxdBody,
   type LxdForm,
-  type Site,
+  type TranslationContext,
 } from '../../lxd/forms/lxd-form.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
 import { projectForm } from '../../lxd/forms/project-form.ts';
-import { findManagedParent, fitName } from '../../lxd/forms/site-naming.ts';
+import { findManagedParent, sanitizeName } from '../../lxd/forms/site-naming.ts';
 import { poolForm, volumeForm } from '../../lxd/forms/storage-forms.ts';
-import { atKey, KeyError, type KeyPath } from '../../lxd/key-error.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import { withKeyErrorPath, KeyError, type KeyPath } from '../../lxd/key-error.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import type { NamedKind } from '../../lxd/map-name.ts';
 import { proxyKeys, translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import type { Preseed } from './preseed.ts';
@@ -39,7 +39,7 @@ const plannedKeys =
   /^((cluster|core)\.https_address|core\.trust_password|maas\.(api\.url|api\.key|machine))$/;
 
 /** An object of a preseed. */
-export interface Translated {
+export interface TranslatedPreseedObject {
   readonly object: KubernetesObject & { readonly spec?: object };
   /** Returns the key of the preseed that a field of the object came from. */
   readonly locate: (field: string) => KeyPath;
@@ -108,8 +108,8 @@ const profileSection = {
 export function translatePreseed(
   preseed: Preseed,
   member: string,
-  note: Site['note'],
-): readonly Translated[] {
+  note: TranslationContext['note'],
+): readonly TranslatedPreseedObject[] {
   const base = { member, note };
   const pools = translateSection(poolSection, preseed.storagePools, base);
   const declared = translateSection(networkSection, preseed.networks, base);
@@ -125,7 +125,7 @@ export function translatePreseed(
     ...translateSection(volumeSection, preseed.storageVolumes ?? [], site),
     ...translateSection(profileSection, preseed.profiles, site),
   ];
-  const known = [defaultNamespace, ...preseed.projects.map(({ name }) => fitName('project', name, note))];
+  const known = [defaultNamespace, ...preseed.projects.map(({ name }) => sanitizeName('project', name, note))];
   const homeless = inProjects.find(({ object }) => !known.includes(object.metadata.namespace ?? ''));
   if (homeless !== undefined)
     throw new KeyError(
@@ -146,9 +146,9 @@ export function translatePreseed(
 function translateSection<Spec extends object>(
   { key, kind, resource, form, empty }: Section<Spec>,
   entries: readonly Entry[],
-  site: Site,
-): readonly Translated[] {
-  const names = entries.map(({ name }) => fitName(kind, name, site.note));
+  site: TranslationContext,
+): readonly TranslatedPreseedObject[] {
+  const names = entries.map(({ name }) => sanitizeName(kind, name, site.note));
   return entries.map((entry, index) => {
     const name = names[index] ?? '';
     const path = [key, String(index)];
@@ -160,20 +160,20 @@ function translateSection<Spec extends object>(
       );
     const where = `${key}: ${entry.name}: `;
     const note = (text: string): void => site.note(where + text);
-    const spec = atKey(path, () => form.translate(entry, empty, { ...site, note }), where);
+    const spec = withKeyErrorPath(path, () => form.translate(entry, empty, { ...site, note }), where);
     const namespace = resource.namespaced
-      ? fitName('project', entry.project ?? defaultNamespace, site.note)
+      ? sanitizeName('project', entry.project ?? defaultNamespace, site.note)
       : undefined;
     return {
       object: build(resource, name, spec, namespace),
-      locate: (field) => [...path, ...findOrigin(form, entry, field)],
+      locate: (field) => [...path, ...findLxdKeyOfField(form, entry, field)],
     };
   });
 }
 
-function translateCluster(config: Values, site: Site): readonly Translated[] {
+function translateCluster(config: LxdConfigMap, site: TranslationContext): readonly TranslatedPreseedObject[] {
   const { proxy, secret } =
-    atKey(['config'], () => translateProxyKeys(new Map(Object.entries(config)))) ?? {};
+    withKeyErrorPath(['config'], () => translateProxyKeys(new Map(Object.entries(config)))) ?? {};
   const body = {
     config: Object.fromEntries(
       Object.entries(config).filter(([key]) => !plannedKeys.test(key) && !proxyKeys.has(key)),
@@ -182,7 +182,7 @@ function translateCluster(config: Values, site: Site): readonly Translated[] {
   const spec = { ...translateCommon(settingRules, body, {}, site), ...(proxy && { proxy }) };
   const locate = (field: string): KeyPath => [
     'config',
-    ...findOrigin({ rules: settingRules }, body, field).slice(1),
+    ...findLxdKeyOfField({ rules: settingRules }, body, field).slice(1),
   ];
   return [...(secret === undefined ? [] : [secret]), build(clusters, clusterName, spec)].map((object) => ({
     object,
@@ -190,7 +190,7 @@ function translateCluster(config: Values, site: Site): readonly Translated[] {
   }));
 }
 
-function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated): readonly Translated[] {
+function toNamespace({ object: { spec = {}, ...namespace }, locate }: TranslatedPreseedObject): readonly TranslatedPreseedObject[] {
   const annotations = spec as Record<string, string>; // projectForm returns a Namespace's annotations as its spec
   if (namespace.metadata.name === defaultNamespace && Object.keys(annotations).length === 0) return [];
   return [{ object: { ...namespace, metadata: { ...namespace.metadata, annotations } }, locate }];
@@ -199,10 +199,10 @@ function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated
 /** In LXD a NIC names a host interface directly. In Muster a Network does, so one is created for each such NIC. */
 function extractNetworks(
   { profiles: all }: Preseed,
-  managed: Site['networks'],
-  note: Site['note'],
-): readonly Translated[] {
-  const found = new Map<string, Translated>();
+  managed: TranslationContext['networks'],
+  note: TranslationContext['note'],
+): readonly TranslatedPreseedObject[] {
+  const found = new Map<string, TranslatedPreseedObject>();
   for (const [index, { devices, project = defaultNamespace }] of all.entries())
     for (const [device, nic] of Object.entries(devices)) {
       if (
@@ -212,8 +212,8 @@ function extractNetworks(
       )
         continue;
       const path = ['profiles', String(index), 'devices', device];
-      const spec = atKey(path, () =>
-        describeParentNetwork(nic, fitName('project', project, note), `device ${device}`),
+      const spec = withKeyErrorPath(path, () =>
+        describeParentNetwork(nic, sanitizeName('project', project, note), `device ${device}`),
       );
       const name = nameParentNetwork(nic);
       const before = found.get(name)?.object.spec as Network['spec'] | undefined; // `found` holds only the Networks built below
@@ -224,7 +224,7 @@ function extractNetworks(
   return [...found.values()];
 }
 
-function listSpecs(translated: readonly Translated[]): readonly (readonly [string, Network['spec']])[] {
+function listSpecs(translated: readonly TranslatedPreseedObject[]): readonly (readonly [string, Network['spec']])[] {
   return translated.map(({ object }) => [object.metadata.name, object.spec as Network['spec']]); // only called for networks
 }
 
@@ -233,6 +233,6 @@ function build(
   name: string,
   spec: object,
   namespace?: string,
-): Translated['object'] {
+): TranslatedPreseedObject['object'] {
   return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) }, spec };
 }

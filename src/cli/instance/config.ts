@@ -3,14 +3,14 @@ import { profiles } from '../../api/generated/resources.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
-import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { openConfigured } from './shared/configured.ts';
+import { openInstanceOrProfile } from './shared/configured.ts';
 import { configPatchFor, readConfigKey } from '../../lxd/instance-settings.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { changeSettings, isNoMember, printSetting, unsetSetting } from '../cluster/settings.ts';
+import { changeSettings, isClusterSettingArgument, printSetting, unsetSetting } from '../cluster/settings.ts';
 import { getCluster } from '../shared/forms/edit-settings.ts';
 
 interface ConfigFlags extends GlobalFlags {
@@ -55,7 +55,7 @@ function withoutCarriedOut(
   { rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec,
   instance: Instance,
 ): InstanceSpec {
-  return { ...spec, ...findDueRequests(instance) };
+  return { ...spec, ...findPendingDiskRequests(instance) };
 }
 
 export async function printConfig(
@@ -64,7 +64,7 @@ export async function printConfig(
   key: string | undefined,
   flags: ExpandedFlags = {},
 ): Promise<void> {
-  if (key === undefined && isNoMember(name)) await printSetting(connection, name, key);
+  if (key === undefined && isClusterSettingArgument(name)) await printSetting(connection, name, key);
   else if (key === undefined) await showConfig(connection, name, flags);
   else printValue(readConfigKey(await readSpec(connection, name, flags), key));
 }
@@ -74,7 +74,7 @@ export async function changeConfig(
   settings: readonly string[],
   flags: ConfigFlags,
 ): Promise<void> {
-  if (settings.length === 0 || isNoMember(name)) await changeSettings(name, settings, flags);
+  if (settings.length === 0 || isClusterSettingArgument(name)) await changeSettings(name, settings, flags);
   else await change(name, readKeyValues(settings), flags);
 }
 
@@ -93,7 +93,7 @@ async function change(
   const spec = configPatchFor(values);
   await withCluster(flags.kubeconfig, async (connection) => {
     const { namespace = connection.namespace } = flags;
-    const instance = await openConfigured({ ...connection, namespace }, 'instance', name);
+    const instance = await openInstanceOrProfile({ ...connection, namespace }, 'instance', name);
     await instance.change(spec);
   });
 }

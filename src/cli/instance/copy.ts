@@ -1,21 +1,21 @@
 import { images, instances } from '../../api/generated/resources.ts';
-import { buildRenamed } from '../../api/instance/build-renamed.ts';
-import { parseRemoteWord } from '../../api/image/remote-word.ts';
-import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
-import { withdrawRename } from '../../operations/withdraw-rename.ts';
+import { buildRenamedInstance } from '../../api/instance/build-renamed-instance.ts';
+import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
+import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
+import { rollBackFailedRename } from '../../operations/roll-back-failed-rename.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
-import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
-import { reportVolumes, requireWithVolumes } from './shared/attached-volumes.ts';
+import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from './shared/build-member-and-pool-changes.ts';
+import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { requireExisting } from './shared/require-existing.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
-import { withoutIdentity } from '../../api/instance/without-history.ts';
+import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { namesLink, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
-import { warnOfGit } from './shared/warn-of-git.ts';
+import { hasLinkPrefix, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
+import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { chooseSnapshot } from './snapshots.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -26,7 +26,7 @@ import { runOperation } from '../shared/run-operation.ts';
 
 const { apiVersion, kind } = instances;
 
-interface CopyFlags extends OverrideFlags, PlaceFlags {
+interface CopyFlags extends OverrideFlags, MemberAndPoolFlags {
   readonly withVolumes?: boolean;
 }
 
@@ -43,13 +43,13 @@ export async function copyInstance(
     );
   const { targetProject = connection.namespace } = flags;
   const isElsewhere = targetProject !== connection.namespace;
-  if ((isElsewhere || namesLink(source, name)) && hasOverrides(flags))
+  if ((isElsewhere || hasLinkPrefix(source, name)) && hasOverrides(flags))
     throw new UsageError(
       '--config, --device, --profile and --network are supported only within a namespace; the copy is stopped, so change it afterwards',
     );
   if (isElsewhere)
     return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
-  if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
+  if (hasLinkPrefix(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
   await copyBeside(connection, source, name, flags);
 }
@@ -61,14 +61,14 @@ async function copyBeside(
   flags: CopyFlags & WaitFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const word = parseSnapshotWord(source);
+  const word = parseSnapshotArgument(source);
   const instance = await getInstance(connection, word?.instance ?? source);
   if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
     throw new UsageError(`instance "${name}" already exists`);
-  const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
-  const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
+  const changed = await applyOverrides(connection, withoutMacAndIpAddresses(instance.spec), flags);
+  const place = await buildMemberAndPoolChanges(connection, { ...instance, spec: changed }, flags);
   const { withVolumes } = flags;
-  if (withVolumes === true) await requireWithVolumes(connection, 'copy');
+  if (withVolumes === true) await requireWithVolumesFeature(connection, 'copy');
   else
     await reportVolumes(
       connection,
@@ -102,10 +102,10 @@ export async function renameInstance(
   { wait }: WaitFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  if (parseSnapshotWord(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
+  if (parseSnapshotArgument(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
   const former = await getInstance(connection, from);
-  const wanted = buildRenamed(former, name);
-  warnOfGit(former, 'gone');
+  const wanted = buildRenamedInstance(former, name);
+  warnIfManagedByGit(former, 'gone');
   const references = await findNameReferences(connection, from, name);
   const created = await clusterApi.create(instances, wanted, signal);
   for (const line of references) console.error(line);
@@ -129,7 +129,7 @@ async function cancelRename(
   created: Instance,
   error: unknown,
 ): Promise<never> {
-  if (!(await withdrawRename(connection, created))) throw error;
+  if (!(await rollBackFailedRename(connection, created))) throw error;
   await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is deleted' });
   throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }
@@ -149,7 +149,7 @@ export async function rebuildInstance(
   const word = second === undefined ? spec.image : first;
   if (word === undefined)
     throw new UsageError(`${name} was created without an image; specify an image before the instance name`);
-  const remote = parseRemoteWord(word);
+  const remote = parseRemoteImageRef(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
   await requireExisting(connection, connection.namespace, [['image', images, [image]]]);
   await runOperation(connection, instance, { action: 'Rebuild', image }, flags);

@@ -5,36 +5,36 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { translateChange, translateUnset } from '../../lxd/translate-device.ts';
-import { openConfigured, type Configured } from './shared/configured.ts';
+import { openInstanceOrProfile, type InstanceOrProfile } from './shared/configured.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { printNote, readSite } from '../shared/forms/read-input.ts';
-import { translateSiteDevice } from '../../lxd/forms/instance-forms.ts';
+import { printNote, listReferenceableObjects } from '../shared/forms/read-input.ts';
+import { translateAndCheckDevice } from '../../lxd/forms/instance-forms.ts';
 
 /** Prints only the object's own devices, not those of an instance's profiles. */
-export function printDevices({ spec }: Configured): void {
+export function printDevices({ spec }: InstanceOrProfile): void {
   process.stdout.write(formatYaml(spec.devices ?? {}));
 }
 
 /** Takes the arguments of `lxc config device add`. */
 export async function addDevice(
-  { name, command, spec, change, connection }: Configured,
+  { name, command, spec, change, connection }: InstanceOrProfile,
   device: string,
   type: string,
   settings: readonly string[],
 ): Promise<void> {
   const given = { ...Object.fromEntries(readKeyValues(settings)), type };
   // A `parent` refers to a Network, which has to exist. Other references may be created later.
-  const site = 'nictype' in given ? await readSite(connection) : {};
-  const added = translateSiteDevice(device, given, { ...site, isInUse: true, note: printNote });
+  const site = 'nictype' in given ? await listReferenceableObjects(connection) : {};
+  const added = translateAndCheckDevice(device, given, { ...site, isInUse: true, note: printNote });
   if (spec.devices?.[device] !== undefined)
     throw new UsageError(`${name} already has a device ${device}; "${command} device remove" removes it`);
   await change({ devices: { [device]: added } });
 }
 
 export async function changeDevice(
-  owner: Configured,
+  owner: InstanceOrProfile,
   device: string,
   settings: readonly string[],
 ): Promise<void> {
@@ -43,7 +43,7 @@ export async function changeDevice(
   await owner.change({ devices: { [device]: readChange(device, present, settings) } });
 }
 
-export async function unsetDeviceKey(owner: Configured, device: string, key: string): Promise<void> {
+export async function unsetDeviceKey(owner: InstanceOrProfile, device: string, key: string): Promise<void> {
   const { type } = requireDevice(
     owner,
     device,
@@ -52,7 +52,7 @@ export async function unsetDeviceKey(owner: Configured, device: string, key: str
   await owner.change({ devices: { [device]: translateUnset(type, key, device) } });
 }
 
-export async function removeDevice(owner: Configured, device: string): Promise<void> {
+export async function removeDevice(owner: InstanceOrProfile, device: string): Promise<void> {
   const remedy = `to mask a profile's device, use "${owner.command} device add ${owner.name} ${device} none"`;
   requireDevice(owner, device, remedy);
   await owner.change({ devices: { [device]: null } });
@@ -77,7 +77,7 @@ export async function overrideDevice(
   for (const [part, fields] of Object.entries(readChange(device, inherited, settings))) {
     if (isJsonObject(fields)) copy[part] = Object.assign({}, copy[part], fields);
   }
-  const instance = await openConfigured(connection, 'instance', name);
+  const instance = await openInstanceOrProfile(connection, 'instance', name);
   await instance.change({ devices: { [device]: copy } });
 }
 
@@ -85,7 +85,7 @@ function readChange(device: string, present: ProfileDevice, settings: readonly s
   return translateChange(present, Object.fromEntries(readKeyValues(settings)), device);
 }
 
-function requireDevice({ name, spec }: Configured, device: string, remedy: string): ProfileDevice {
+function requireDevice({ name, spec }: InstanceOrProfile, device: string, remedy: string): ProfileDevice {
   const found = spec.devices?.[device];
   if (found === undefined) throw new UsageError(`${name} itself has no device ${device}; ${remedy}`);
   return found;

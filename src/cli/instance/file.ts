@@ -18,7 +18,7 @@ import { checkPulledTree } from './shared/check-pulled-tree.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { startTar } from './shared/local-tar.ts';
 import { parseRemotePath, type RemotePath } from './shared/remote-path.ts';
-import { savePulled } from './shared/save-pulled.ts';
+import { savePulledFile } from './shared/save-pulled-file.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 interface FileFlags {
@@ -172,7 +172,7 @@ async function pullFile(
     return;
   }
   if (flags.createDirs === true) await makeDirectory(path.dirname(target));
-  await savePulled(answer, target, parseInt(String(answer.headers['muster-file-mode']), 8));
+  await savePulledFile(answer, target, parseInt(String(answer.headers['muster-file-mode']), 8));
 }
 
 async function pullTree(

@@ -4,7 +4,7 @@ import { resourcePath } from '../../api/resource.ts';
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { readExpanded } from './shared/attached-volumes.ts';
+import { readExpandedInstance } from './shared/attached-volumes.ts';
 import { describeInstance } from './shared/describe-instance.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { instanceColumns } from './shared/instance-columns.ts';
@@ -24,7 +24,7 @@ export async function printInstance(
     process.stdout.write(formatObject(instance, instanceColumns(undefined, false), output));
     return;
   }
-  const expanded = await readExpanded(connection, instance);
+  const expanded = await readExpandedInstance(connection, instance);
   // An earlier release has no Snapshots, and the user may not be allowed to list them.
   const snapshots = await listSnapshots(connection, instance).catch(() => []);
   const space = await findSpace(connection, instance);

@@ -12,12 +12,12 @@ import {
   storagePools,
   storageVolumes,
 } from '../../api/generated/resources.ts';
-import { parseRemoteWord } from '../../api/image/remote-word.ts';
+import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { readMount } from './shared/docker-words.ts';
-import { buildLaunchSpec, namedProfiles, withInput, type LaunchOptions } from './shared/launch-spec.ts';
-import { listIfAllowed, requireExisting, requireNamespace, type Named } from './shared/require-existing.ts';
+import { buildLaunchSpec, namedProfiles, withStdinOptions, type LaunchOptions } from './shared/launch-spec.ts';
+import { listIfAllowed, requireExisting, requireNamespace, type NamesOfKind } from './shared/require-existing.ts';
 import { requireRootPool } from './shared/require-root-pool.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
@@ -26,10 +26,10 @@ import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { launchForm } from '../../lxd/forms/instance-forms.ts';
-import { hasEnded, hasExited } from '../../api/instance/should-run.ts';
+import { hasEphemeralInstanceEnded, hasExited } from '../../api/instance/should-run.ts';
 
 /** Launches with positional arguments. If no instance name was given, `first` is the first word of the container's command. */
-export async function launchWithWords(
+export async function launchFromArguments(
   connection: ClusterConnection,
   image: string,
   first: string | undefined,
@@ -65,7 +65,7 @@ async function launchInstance(
     stored: {},
     site: { isInUse: true },
   });
-  const requests = withInput(flags, input.spec);
+  const requests = withStdinOptions(flags, input.spec);
   const image = await findImage(connection, word, given, requests);
   await requireExisting(connection, namespace, namedIn(image, requests));
   const devices = await readProfileDevices(connection, image, requests);
@@ -87,7 +87,7 @@ async function awaitLaunch(connection: ClusterConnection, created: Instance): Pr
   const { name } = created.metadata;
   const done = wantsRunning(created.spec) ? 'runs' : 'is created';
   const launched = await waitForInstance(connection, created, { evaluate: classifyProgress, done });
-  if (created.spec.ephemeral === true && (launched === undefined || hasEnded(launched))) {
+  if (created.spec.ephemeral === true && (launched === undefined || hasEphemeralInstanceEnded(launched))) {
     console.error(`${name} has already stopped, and is deleted because it is ephemeral`);
     return;
   }
@@ -108,7 +108,7 @@ async function findImage(
   if (empty === true && (vm !== true || given !== undefined))
     throw new UsageError('--empty needs --vm, and a name without an image');
   if (empty === true) return undefined;
-  const remote = parseRemoteWord(word);
+  const remote = parseRemoteImageRef(word);
   return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
 }
 
@@ -128,7 +128,7 @@ async function isMachine(
   );
 }
 
-function namedIn(image: string | undefined, { profile, target }: LaunchOptions): readonly Named[] {
+function namedIn(image: string | undefined, { profile, target }: LaunchOptions): readonly NamesOfKind[] {
   const group = target?.startsWith('@') === true ? [target.slice(1)] : [];
   const member = target === undefined || group.length > 0 ? [] : [target];
   return [
@@ -140,7 +140,7 @@ function namedIn(image: string | undefined, { profile, target }: LaunchOptions):
 }
 
 /** Returns the pools and networks that the devices refer to, whether they came from a flag or a profile. */
-function namedByDevices(devices: readonly InstanceDevice[]): readonly Named[] {
+function namedByDevices(devices: readonly InstanceDevice[]): readonly NamesOfKind[] {
   return [
     ['storage pool', storagePools, devices.flatMap(({ disk }) => disk?.pool ?? [])],
     ['network', networks, devices.flatMap(({ nic }) => nic?.network ?? [])],

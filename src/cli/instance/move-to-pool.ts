@@ -2,12 +2,12 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, storagePools } from '../../api/generated/resources.ts';
 import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
-import { choosePlace } from './shared/choose-place.ts';
+import { buildMemberAndPoolChanges } from './shared/build-member-and-pool-changes.ts';
 import { listIfAllowed } from './shared/require-existing.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -22,7 +22,7 @@ export async function moveToPool(
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   const { name } = instance.metadata;
-  const { devices } = await choosePlace(connection, instance, { storage: pool });
+  const { devices } = await buildMemberAndPoolChanges(connection, instance, { storage: pool });
   await requireLocalPools(connection, instance, pool);
   const patch = (spec: unknown) => clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, signal);
   const changed = await patch({ devices, moveToPool: pool });
@@ -54,7 +54,7 @@ async function requireLocalPools(
     throw new UsageError(
       `${metadata.name} can enter or leave a shared pool only by moving to another member; add --target with another member than ${status?.member ?? 'its own'}`,
     );
-  if (pool !== undefined && status?.member !== undefined && !isCreatedOn(pool, status.member))
+  if (pool !== undefined && status?.member !== undefined && !isCreatedOnMember(pool, status.member))
     throw new UsageError(`member ${status.member} does not have pool ${name}; add --target MEMBER`);
 }
 

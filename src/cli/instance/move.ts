@@ -3,21 +3,21 @@ import { instances, members } from '../../api/generated/resources.ts';
 import { buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
 import { readMoveBlocker, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { noteContinuing } from '../shared/interrupt-note.ts';
-import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
+import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
+import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from './shared/build-member-and-pool-changes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { listIfAllowed } from './shared/require-existing.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
-import { namesLink, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
+import { hasLinkPrefix, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { renameInstance } from './copy.ts';
 import { moveToPool } from './move-to-pool.ts';
 
 interface MoveFlags
-  extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'targetProject' | 'wait'> {
+  extends MemberAndPoolFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'targetProject' | 'wait'> {
   readonly cancel?: boolean;
 }
 
@@ -33,7 +33,7 @@ export async function moveInstance(
     if (cancel === true) throw new UsageError('to cancel a move to another namespace, delete its Transfer');
     return transferToNamespace(connection, 'Move', [name, newName ?? name], { ...flags, targetProject });
   }
-  if (namesLink(name, newName) && cancel !== true)
+  if (hasLinkPrefix(name, newName) && cancel !== true)
     return transferInstance(connection, 'Move', [name, newName ?? ''], flags);
   checkFlags(newName, flags);
   if (newName !== undefined) return renameUnlessMember(connection, name, newName, flags);
@@ -59,7 +59,7 @@ async function moveToMember(
         ? `${name} is already placed in ${target}; name a member to move it`
         : `${name} is already on member ${target}`,
     );
-  const { placement, ...rest } = await choosePlace(connection, instance, flags);
+  const { placement, ...rest } = await buildMemberAndPoolChanges(connection, instance, flags);
   // Clear `placement.member`, because it would take precedence over a group.
   const spec = { ...rest, moveToPool: null, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
@@ -140,7 +140,7 @@ async function waitForHandOver(
   { metadata: { name, uid } }: Instance,
   target: string,
 ): Promise<string> {
-  using _ = noteContinuing(`the move of ${name}`, `muster move ${name} --cancel -n ${connection.namespace}`);
+  using _ = noteWorkContinuesOnInterrupt(`the move of ${name}`, `muster move ${name} --cancel -n ${connection.namespace}`);
   using line = openProgressLine();
   return await watchUntil(connection, instances, { namespace: connection.namespace, name }, (instance) => {
     if (instance === undefined || instance.metadata.uid !== uid)

@@ -8,7 +8,7 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import {
   chooseName,
   nameSnapshot,
-  parseSnapshotWord,
+  parseSnapshotArgument,
   shortNameOf,
 } from '../../api/storage/snapshot-names.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -16,7 +16,7 @@ import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts'
 import { findUsageHint } from '../program/lxc-words.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { runOperation } from '../shared/run-operation.ts';
-import { reportVolumes, requireWithVolumes } from './shared/attached-volumes.ts';
+import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { explainSnapshot, getSnapshot, listSnapshots } from './shared/snapshot-access.ts';
 import { takeSnapshotOf, warnOfInconsistency } from './shared/take-snapshot.ts';
@@ -43,7 +43,7 @@ export async function takeSnapshot(
       `this command creates a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
     );
   });
-  if (withVolumes === true) await requireWithVolumes(connection, 'snapshot');
+  if (withVolumes === true) await requireWithVolumesFeature(connection, 'snapshot');
   if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   requireDisk(instance);
@@ -114,7 +114,7 @@ export async function publishInstance(
   { alias, reuse }: PublishFlags,
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
-  const word = parseSnapshotWord(source);
+  const word = parseSnapshotArgument(source);
   const instance = await getInstance(connection, word?.instance ?? source);
   const name = alias ?? source.replaceAll('/', '-');
   const existing = await clusterApi.get(images, { name, namespace }, signal);

@@ -1,13 +1,13 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
+import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 import { deleteSnapshot } from './snapshots.ts';
-import { warnOfGit } from './shared/warn-of-git.ts';
+import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
@@ -92,10 +92,10 @@ export async function deleteInstances(
   { force, wait, purge }: StateFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  for (const { instance, snapshot } of words.map(parseSnapshotWord).filter((word) => word !== undefined)) {
+  for (const { instance, snapshot } of words.map(parseSnapshotArgument).filter((word) => word !== undefined)) {
     await deleteSnapshot(connection, await getInstance(connection, instance), snapshot);
   }
-  const names = words.filter((word) => parseSnapshotWord(word) === undefined);
+  const names = words.filter((word) => parseSnapshotArgument(word) === undefined);
   const found = await getInstances(connection, names);
   const running = found.find((instance) => shouldRun(instance) && isUp(instance));
   if (running !== undefined && force !== true) {
@@ -111,7 +111,7 @@ export async function deleteInstances(
       signal,
     );
     // Printed only now, because the server refuses to delete a protected instance.
-    warnOfGit(instance, 'gone');
+    warnIfManagedByGit(instance, 'gone');
     for (const line of references) console.error(line);
   }
   if (wait === false) return;

@@ -7,7 +7,7 @@ import { formatTable } from '../../base/format-table.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { type Column, formatObjects, formatWhole, type OutputForm } from '../shared/output.ts';
+import { type Column, formatObjects, formatJsonOrYaml, type OutputForm } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 
 interface Usage extends KubernetesObject {
@@ -52,7 +52,7 @@ async function printHistory(connection: ClusterConnection, name: string, output:
     historyMs,
     signal,
   );
-  if (output === 'json' || output === 'yaml') process.stdout.write(formatWhole(history, output));
+  if (output === 'json' || output === 'yaml') process.stdout.write(formatJsonOrYaml(history, output));
   else if (history.length === 0)
     console.error(`No sample of ${name} yet: one is taken every minute while it runs.`);
   else console.log(formatTable(historyTitles, history.map(describeSample)));

@@ -3,14 +3,14 @@ import { transfers } from '../../api/generated/resources.ts';
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { noteContinuing } from '../shared/interrupt-note.ts';
+import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { warnOfGit } from './shared/warn-of-git.ts';
+import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { requireLink } from '../replicator/replicators.ts';
-import { choosePlace } from './shared/choose-place.ts';
+import { buildMemberAndPoolChanges } from './shared/build-member-and-pool-changes.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
 import { requireNamespace } from './shared/require-existing.ts';
 
@@ -25,7 +25,7 @@ export interface TransferFlags extends WaitFlags {
 }
 
 /** Whether a word has a `LINK:` prefix, like a remote in `lxc`. */
-export function namesLink(...words: readonly (string | undefined)[]): boolean {
+export function hasLinkPrefix(...words: readonly (string | undefined)[]): boolean {
   return words.some((word) => word?.includes(':') === true);
 }
 
@@ -50,7 +50,7 @@ export async function transferInstance(
     throw new UsageError(
       'a snapshot cannot be copied to another cluster directly; copy it to an instance first',
     );
-  if (mode === 'Move' && to !== undefined) warnOfGit(await getInstance(connection, original), 'gone');
+  if (mode === 'Move' && to !== undefined) warnIfManagedByGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
   return runTransfer(
     connection,
@@ -83,7 +83,7 @@ export async function transferToNamespace(
   flags: TransferFlags & { readonly targetProject: string },
 ): Promise<void> {
   const { targetProject: targetNamespace, storage: pool, target: member } = flags;
-  if (namesLink(source, name)) throw new UsageError('--target-project cannot be used with a linked cluster');
+  if (hasLinkPrefix(source, name)) throw new UsageError('--target-project cannot be used with a linked cluster');
   if (source.includes('/'))
     throw new UsageError(
       'a snapshot cannot be copied to another namespace directly; copy it to an instance first',
@@ -92,9 +92,9 @@ export async function transferToNamespace(
     throw new UsageError('--refresh and --live are supported only between clusters');
   const instance = await getInstance(connection, source);
   await requireNamespace(connection, targetNamespace);
-  await choosePlace(connection, instance, flags);
+  await buildMemberAndPoolChanges(connection, instance, flags);
   if (mode === 'Move') {
-    warnOfGit(instance, 'gone');
+    warnIfManagedByGit(instance, 'gone');
     for (const [device, { nic }] of Object.entries(instance.spec.devices ?? {})) {
       const reserved = [nic?.hwaddr, nic?.ipv4Address, nic?.ipv6Address].filter((one) => one !== undefined);
       if (reserved.length > 0)
@@ -135,7 +135,7 @@ export async function runTransfer(
 async function seeThrough(connection: ClusterConnection, created: Transfer): Promise<void> {
   const { clusterApi, signal } = connection;
   const { metadata, spec } = created;
-  using _ = noteContinuing(
+  using _ = noteWorkContinuesOnInterrupt(
     'the transfer',
     `kubectl delete transfer -n ${metadata.namespace ?? ''} ${metadata.name}`,
   );

@@ -7,14 +7,14 @@ import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
-import { openConfigured } from '../instance/shared/configured.ts';
+import { openInstanceOrProfile } from '../instance/shared/configured.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { findChangeBlocker } from '../instance/shared/find-change-blocker.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
-import { nameKnown } from '../../base/name-known.ts';
+import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import { formatObject, type Column } from '../shared/output.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -62,7 +62,7 @@ export async function getNetwork({ clusterApi, signal }: ClusterConnection, name
   const found = await clusterApi.get(networks, { name }, signal);
   if (found !== undefined) return found;
   const names = (await clusterApi.list(networks, {}, signal)).items.map(({ metadata }) => metadata.name);
-  const known = names.length === 0 ? 'create one with "muster network create"' : nameKnown(name, names);
+  const known = names.length === 0 ? 'create one with "muster network create"' : suggestValidValues(name, names);
   throw new UsageError(`network "${name}" does not exist; ${known}`);
 }
 
@@ -198,7 +198,7 @@ export async function detachNetwork(
   name: string,
   device: string | undefined,
 ): Promise<void> {
-  const instance = await openConfigured(connection, 'instance', name);
+  const instance = await openInstanceOrProfile(connection, 'instance', name);
   const nics = Object.entries(instance.spec.devices ?? {})
     .filter(([one, { nic }]) => nic?.network === network && (device ?? one) === one)
     .map(([one]) => one);

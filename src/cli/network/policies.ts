@@ -17,11 +17,11 @@ import type { OutputFlags } from '../program/flags.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
-import { nameKnown } from '../../base/name-known.ts';
+import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { knownOf } from '../../base/json-object.ts';
+import { omitUndefined } from '../../base/json-object.ts';
 import { parseAction, parseDirection, parseRange, parseSelector, readAclRule } from '../../lxd/acl-rule.ts';
 import type { LxdForm } from '../../lxd/forms/lxd-form.ts';
 import { aclForm, addressSetForm } from '../../lxd/forms/network-forms.ts';
@@ -50,7 +50,7 @@ function openKind<T extends Policy>(
     const known =
       all.length === 0
         ? 'there is none'
-        : nameKnown(
+        : suggestValidValues(
             name,
             all.map(({ metadata }) => metadata.name),
           );
@@ -118,7 +118,7 @@ export async function createAcl(connection: ClusterConnection, name: string, fla
     write,
   } = await readInput(connection, networkACLs, { input: flags.input, form: aclForm, stored: {} });
   const spec = {
-    ...patchSpec(given, knownOf({ ingress, egress })),
+    ...patchSpec(given, omitUndefined({ ingress, egress })),
     ...(instanceSelector && { instanceSelector }),
   };
   await write(() => createObject(connection, networkACLs, name, { metadata, spec }));

@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Packet } from '../../api/policy/evaluate-packet.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
 import { tracePacket } from '../../api/trace/trace-packet.ts';
-import { listTraceNics, type TraceNic, type TraceWorld } from '../../api/trace/trace-world.ts';
+import { listTraceNics, type TraceNic, type TraceInputs } from '../../api/trace/trace-inputs.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -60,7 +60,7 @@ function parseService(word: string | undefined): Pick<Packet, 'port' | 'protocol
 }
 
 function findEnds(
-  { nics }: TraceWorld,
+  { nics }: TraceInputs,
   word: string,
   namespace: string,
   family: number,
@@ -81,7 +81,7 @@ function findEnds(
   return ends;
 }
 
-async function readWorld({ clusterApi, signal }: ClusterConnection): Promise<TraceWorld> {
+async function readWorld({ clusterApi, signal }: ClusterConnection): Promise<TraceInputs> {
   const list = async <T extends KubernetesObject>(resource: Resource<T>) =>
     (await clusterApi.list(resource, {}, signal)).items;
   const [instances, profiles, networks, ports, acls, sets, forwards, spaces] = await Promise.all([

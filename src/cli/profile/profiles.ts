@@ -4,7 +4,7 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
-import { getProfile, openConfigured, type Configured } from '../instance/shared/configured.ts';
+import { getProfile, openInstanceOrProfile, type InstanceOrProfile } from '../instance/shared/configured.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { configPatchFor, readConfigKey, profileRules } from '../../lxd/instance-settings.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
@@ -25,7 +25,7 @@ const columns: readonly Column<Profile>[] = [
 
 export const listProfiles = createListCommand(profiles, columns);
 
-export function showProfile({ spec }: Configured): void {
+export function showProfile({ spec }: InstanceOrProfile): void {
   process.stdout.write(formatYaml(spec));
 }
 
@@ -67,15 +67,15 @@ export async function deleteProfile(connection: ClusterConnection, name: string)
   await clusterApi.delete(profiles, { namespace, name }, {}, signal);
 }
 
-export function printProfileKey({ spec }: Configured, key: string): void {
+export function printProfileKey({ spec }: InstanceOrProfile, key: string): void {
   printValue(readConfigKey(spec, key));
 }
 
-export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {
+export async function setProfileKeys({ change }: InstanceOrProfile, settings: readonly string[]): Promise<void> {
   await change(configPatchFor(readKeyValues(settings), profileRules));
 }
 
-export async function unsetProfileKey({ change }: Configured, key: string): Promise<void> {
+export async function unsetProfileKey({ change }: InstanceOrProfile, key: string): Promise<void> {
   await change(configPatchFor(new Map([[key, undefined]]), profileRules));
 }
 
@@ -119,7 +119,7 @@ export async function assignProfiles(
 
 async function assign(connection: ClusterConnection, name: string, wanted: readonly string[]): Promise<void> {
   await requireExisting(connection, connection.namespace, [['profile', profiles, wanted]]);
-  const instance = await openConfigured(connection, 'instance', name);
+  const instance = await openInstanceOrProfile(connection, 'instance', name);
   await instance.change({ profiles: wanted });
 }
 

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { lazyClusterAction, longestMs } from './flags.ts';
+import { lazyClusterAction, maxTimeoutMs } from './flags.ts';
 
 export function addAuditCommand(program: Command): void {
   program
@@ -22,5 +22,5 @@ export function addAuditCommand(program: Command): void {
         .default('table'),
     )
     .addHelpText('after', '\nExit code 3: the log of a member is missing.')
-    .action(lazyClusterAction(async () => (await import('../audit/audit.ts')).printAudit, longestMs));
+    .action(lazyClusterAction(async () => (await import('../audit/audit.ts')).printAudit, maxTimeoutMs));
 }

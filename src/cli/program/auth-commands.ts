@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { addList, addNamespaced, lazyAction, lazyClusterAction, listOption } from './flags.ts';
+import { addListCommand, addNamespacedCommand, lazyAction, lazyClusterAction, listOption } from './flags.ts';
 
 /** `muster auth …`: logins for users and programs, and their permissions, as shorthand for RBAC objects. */
 export function addAuthCommands(program: Command): void {
@@ -13,7 +13,7 @@ export function addAuthCommands(program: Command): void {
     .option('--description <text>', 'a description')
     .option('--renew', 'issue another certificate for an existing login; the others stay valid')
     .action(lazyAction(async () => (await load()).addIdentity));
-  addList(auth, 'list the logins').action(lazyClusterAction(async () => (await load()).listIdentities));
+  addListCommand(auth, 'list the logins').action(lazyClusterAction(async () => (await load()).listIdentities));
   addGrantCommands(auth);
   addGroupCommands(auth);
   addQuestions(auth);
@@ -79,7 +79,7 @@ function addQuestions(auth: Command): void {
     new Option('-o, --output <form>', 'output format')
       .choices(['table', ...forms, 'json', 'yaml'])
       .default('table');
-  addNamespaced(
+  addNamespacedCommand(
     auth,
     'who-can <verb> <resource> [name]',
     'show who may do something, and through which role: "delete instance web", "create instances/exec", "get /metrics"',

@@ -2,11 +2,11 @@ import { type Command, Option } from 'commander';
 import { maxLockDays } from '../../api/cluster/backup.ts';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import {
-  addList,
+  addListCommand,
   lazyAction,
   lazyClusterAction,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   noWaitOption,
   targetProjectOption,
@@ -26,7 +26,7 @@ export function addBackupCommands(program: Command): void {
     .command('backup')
     .description('back up the whole cluster: its store, disks, volumes and images');
   addScheduleCommands(backup);
-  addList(backup, 'list the schedules, or the backups in a place', 'list [place]')
+  addListCommand(backup, 'list the schedules, or the backups in a place', 'list [place]')
     .addHelpText('after', places)
     .action(lazyAction(async () => (await import('../backup/list.ts')).listSchedulesOrBackups));
   addChoice(backup.command('verify <place>'))
@@ -59,7 +59,7 @@ export function addBackupCommands(program: Command): void {
     .option('--keep-volumes', 'attach the volumes that still exist, instead of restoring copies of them')
     .addHelpText('after', fromPoint)
     .option('--isolated', 'start it without network access and host devices, to test the backup')
-    .action(lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, longestMs));
+    .action(lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, maxTimeoutMs));
   addBackupFileCommands(backup, addChoice);
   backup
     .command('store <file>', { isDefault: true })
@@ -68,8 +68,8 @@ export function addBackupCommands(program: Command): void {
     )
     .action(
       lazyAction(async () => {
-        const { takeBackup, takeImpliedBackup } = await import('../backup/store-backup.ts');
-        return backup.args[0] === 'store' ? takeBackup : takeImpliedBackup;
+        const { takeBackup, runBareBackupCommand } = await import('../backup/store-backup.ts');
+        return backup.args[0] === 'store' ? takeBackup : runBareBackupCommand;
       }),
     );
 }
@@ -94,12 +94,12 @@ function addScheduleCommands(backup: Command): void {
     .command('run <name>')
     .description('run a backup now')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await load()).runSchedule, longestMs));
+    .action(lazyClusterAction(async () => (await load()).runSchedule, maxTimeoutMs));
   backup
     .command('drill <name>')
     .description('test the newest backup now: restore, start and probe some instances without a network')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await import('../backup/drill.ts')).runDrill, longestMs));
+    .action(lazyClusterAction(async () => (await import('../backup/drill.ts')).runDrill, maxTimeoutMs));
   backup
     .command('suspend <name>')
     .description('suspend a schedule')

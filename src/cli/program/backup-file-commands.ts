@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import {
-  addList,
-  addNamespaced,
+  addListCommand,
+  addNamespacedCommand,
   lazyAction,
   lazyClusterAction,
   formatOption,
@@ -12,7 +12,7 @@ import {
 /** `muster backup points`, `muster backup items` and `muster backup file …`. `addChoice` adds the flags that select and decrypt a backup. */
 export function addBackupFileCommands(backup: Command, addChoice: (command: Command) => Command): void {
   const load = () => import('../backup/files.ts');
-  addNamespaced(backup, 'points', 'list the backups of a namespace, which its tenants can restore')
+  addNamespacedCommand(backup, 'points', 'list the backups of a namespace, which its tenants can restore')
     .option('--instance <name>', 'only those that have this instance')
     .option('--volume <name>', 'only those that have this volume')
     .addOption(outputOption())
@@ -38,7 +38,7 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
           .conflicts('raw'),
       )
       .option('-n, --namespace <namespace>', 'the namespace; default: the only one that has this name');
-  addDisk(addList(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
+  addDisk(addListCommand(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
     lazyAction(async () => (await load()).listFiles),
   );
   addDisk(file.command('pull <place> <source> <destination>'))

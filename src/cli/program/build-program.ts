@@ -31,7 +31,7 @@ import { addStrayCommands } from './stray-commands.ts';
 import { addTrashCommands } from './trash-commands.ts';
 import { addUiCommand } from './ui-commands.ts';
 import { lazyAction, lazyClusterAction, namespaceOption } from './flags.ts';
-import { addDashValues } from './input-hooks.ts';
+import { addStdinValueHooks } from './input-hooks.ts';
 
 /** Builds the commands of `muster`. `output` redirects their help and errors, which go to the terminal by default. */
 export function buildProgram(output: OutputConfiguration = {}): Command {
@@ -48,7 +48,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
     outputError: (text, write) => write(`muster: ${text.replace(/^error: /, '')}`),
   });
   addClusterOption(program);
-  addDashValues(program);
+  addStdinValueHooks(program);
   program.hook('preAction', (_program, command) => {
     warningPrinter.command = command.name();
   });
@@ -125,7 +125,7 @@ function addExplainCommands(program: Command): void {
       'after',
       '\nExit code: 0 all instances survive, 3 some stay down, 4 a spec.mustSurvive is not met, 5 the quorum is lost.',
     )
-    .action(lazyClusterAction(async () => (await import('../explain-loss.ts')).explainLoss));
+    .action(lazyClusterAction(async () => (await import('../explain-member-failure.ts')).explainMemberFailure));
 }
 
 function addDoctorCommand(program: Command): void {
@@ -139,7 +139,7 @@ function addDoctorCommand(program: Command): void {
     .option('--vm', 'also boot a tiny VM on this host, move it live to another member, and delete it')
     .option('--bios', 'like --vm, but boot the VM with a BIOS instead of UEFI')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
-    .action(lazyAction(async () => (await import('../doctor/doctor.ts')).examine));
+    .action(lazyAction(async () => (await import('../doctor/doctor.ts')).runDoctor));
 }
 
 function addSupportCommand(program: Command): void {

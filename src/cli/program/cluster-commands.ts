@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { addList, lazyAction, lazyClusterAction, formatOption, longestMs, outputOption } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { addListCommand, lazyAction, lazyClusterAction, formatOption, maxTimeoutMs, outputOption } from './flags.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';
 import { addMemberSettingCommands } from './member-setting-commands.ts';
@@ -10,7 +10,7 @@ export function addClusterCommands(program: Command): void {
   const cluster = program
     .command('cluster')
     .description('manage members, cluster settings and links to other clusters');
-  addList(cluster, 'list the members, their roles and states').action(
+  addListCommand(cluster, 'list the members, their roles and states').action(
     lazyClusterAction(async () => (await import('../cluster/list.ts')).listMembers),
   );
   cluster
@@ -128,7 +128,7 @@ function addClusterGroupCommands(cluster: Command): void {
   const group = cluster
     .command('group')
     .description('manage cluster groups: named sets of members for placement');
-  addList(group, 'list the groups and their members').action(
+  addListCommand(group, 'list the groups and their members').action(
     lazyClusterAction(async () => (await load()).listGroups),
   );
   group
@@ -139,8 +139,8 @@ function addClusterGroupCommands(cluster: Command): void {
   group
     .command('edit <group>')
     .description('edit a group in an editor, or from standard input')
-    .action(lazyClusterAction(async () => (await load()).editGroup, longestMs));
-  takesInput('ClusterGroup', group.command('create <group>'))
+    .action(lazyClusterAction(async () => (await load()).editGroup, maxTimeoutMs));
+  acceptStdinDocument('ClusterGroup', group.command('create <group>'))
     .description('create an empty group')
     .option('--description <text>', 'a description')
     .action(lazyClusterAction(async () => (await load()).createGroup));

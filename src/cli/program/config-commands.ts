@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { instanceKeys } from '../../lxd/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
-import { addNamespaced, lazyAction, lazyClusterAction, longestMs, namespaceOption } from './flags.ts';
+import { addNamespacedCommand, lazyAction, lazyClusterAction, maxTimeoutMs, namespaceOption } from './flags.ts';
 
 const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
@@ -20,7 +20,7 @@ export function addConfigCommands(program: Command): void {
     .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).showConfig));
-  addNamespaced(
+  addNamespacedCommand(
     config,
     'get <instance> [key]',
     'print the settings, or one: muster config get web limits.memory',
@@ -28,22 +28,22 @@ export function addConfigCommands(program: Command): void {
     .option('-e, --expanded', 'include the settings from its profiles')
     .addHelpText('after', help)
     .action(lazyClusterAction(async () => (await load()).printConfig));
-  addNamespaced(
+  addNamespacedCommand(
     config,
     'set <instance> [settings...]',
     'change settings: muster config set web limits.memory=1GiB',
   )
     .addHelpText('after', help)
     .action(lazyAction(async () => (await load()).changeConfig));
-  addNamespaced(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
+  addNamespacedCommand(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
     lazyAction(async () => (await load()).unsetConfig),
   );
-  addNamespaced(
+  addNamespacedCommand(
     config,
     'edit [instance]',
     'edit an instance, or the cluster, in an editor or from standard input',
   ).action(
-    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, longestMs),
+    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, maxTimeoutMs),
   );
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');

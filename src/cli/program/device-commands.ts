@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { ConfiguredKind } from '../instance/shared/configured.ts';
-import { addNamespaced, lazyClusterAction, doesWithConfigured } from './flags.ts';
+import type { InstanceOrProfileKind } from '../instance/shared/configured.ts';
+import { addNamespacedCommand, lazyClusterAction, lazyInstanceOrProfileAction } from './flags.ts';
 
 const examples = `
   muster config device add web films disk source=/srv/films path=/films readonly=true
@@ -10,30 +10,30 @@ const examples = `
 Host resources need a grant in spec.hostAccess of the Cluster.`;
 
 /** `muster config device …` and `muster profile device …`: devices that can be added and removed while instances run. */
-export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
+export function addDeviceCommands(parent: Command, kind: InstanceOrProfileKind): void {
   const load = () => import('../instance/devices.ts');
   const device = parent
     .command('device')
     .description(`manage the devices of ${kind}s; they are added and removed without a restart`);
-  addNamespaced(device, `add <${kind}> <device> <type> [settings...]`, 'add a device')
+  addNamespacedCommand(device, `add <${kind}> <device> <type> [settings...]`, 'add a device')
     .addHelpText('after', examples)
-    .action(doesWithConfigured(kind, async () => (await load()).addDevice));
-  addNamespaced(
+    .action(lazyInstanceOrProfileAction(kind, async () => (await load()).addDevice));
+  addNamespacedCommand(
     device,
     `set <${kind}> <device> <settings...>`,
     'change settings of a device: key=value',
-  ).action(doesWithConfigured(kind, async () => (await load()).changeDevice));
-  addNamespaced(device, `unset <${kind}> <device> <key>`, 'unset a setting of a device').action(
-    doesWithConfigured(kind, async () => (await load()).unsetDeviceKey),
+  ).action(lazyInstanceOrProfileAction(kind, async () => (await load()).changeDevice));
+  addNamespacedCommand(device, `unset <${kind}> <device> <key>`, 'unset a setting of a device').action(
+    lazyInstanceOrProfileAction(kind, async () => (await load()).unsetDeviceKey),
   );
-  addNamespaced(device, `remove <${kind}> <device>`, 'remove a device').action(
-    doesWithConfigured(kind, async () => (await load()).removeDevice),
+  addNamespacedCommand(device, `remove <${kind}> <device>`, 'remove a device').action(
+    lazyInstanceOrProfileAction(kind, async () => (await load()).removeDevice),
   );
-  addNamespaced(device, `show <${kind}>`, `print the ${kind}'s own devices`)
+  addNamespacedCommand(device, `show <${kind}>`, `print the ${kind}'s own devices`)
     .alias('list')
-    .action(doesWithConfigured(kind, async () => (await load()).printDevices));
+    .action(lazyInstanceOrProfileAction(kind, async () => (await load()).printDevices));
   if (kind === 'profile') return;
-  addNamespaced(
+  addNamespacedCommand(
     device,
     'override <instance> <device> [settings...]',
     "change a profile's device for one instance: muster device override web root size=10GiB",

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addNamespaced, lazyClusterAction, longestMs, namespaceOption } from './flags.ts';
+import { addNamespacedCommand, lazyClusterAction, maxTimeoutMs, namespaceOption } from './flags.ts';
 
 const help = `
 A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does not have to be running.`;
@@ -28,7 +28,7 @@ export function addFileCommands(program: Command): void {
       'mode in the instance, such as 644, with the same default; not applied to directories',
     )
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).pushFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).pushFiles, maxTimeoutMs));
   file
     .command('pull <files...>')
     .description(
@@ -37,18 +37,18 @@ export function addFileCommands(program: Command): void {
     .option('-r, --recursive', 'include directories and their contents')
     .option('-p, --create-dirs', 'create missing directories')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).pullFiles, longestMs));
-  addNamespaced(file, 'edit <file>', 'edit a file in an instance').action(
-    lazyClusterAction(async () => (await load()).editFile, longestMs),
+    .action(lazyClusterAction(async () => (await load()).pullFiles, maxTimeoutMs));
+  addNamespacedCommand(file, 'edit <file>', 'edit a file in an instance').action(
+    lazyClusterAction(async () => (await load()).editFile, maxTimeoutMs),
   );
-  addNamespaced(file, 'list <directory>', 'list a directory in an instance')
+  addNamespacedCommand(file, 'list <directory>', 'list a directory in an instance')
     .alias('ls')
-    .action(lazyClusterAction(async () => (await load()).listFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).listFiles, maxTimeoutMs));
   file
     .command('delete <files...>')
     .alias('rm')
     .description('delete files in an instance')
     .option('-r, --recursive', 'include directories and their contents')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).deleteFiles, longestMs));
+    .action(lazyClusterAction(async () => (await load()).deleteFiles, maxTimeoutMs));
 }

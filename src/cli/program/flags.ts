@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import type { Configured, ConfiguredKind } from '../instance/shared/configured.ts';
+import type { InstanceOrProfile, InstanceOrProfileKind } from '../instance/shared/configured.ts';
 import type { OutputForm } from '../shared/output.ts';
 
 const outputForms: readonly OutputForm[] = ['table', 'wide', 'name', 'csv', 'json', 'yaml'];
@@ -24,7 +24,7 @@ export interface SizeFlags {
 }
 
 /** The timeout of commands without a time limit. It is the longest timer that Node supports. */
-export const longestMs = 2 ** 31 - 1;
+export const maxTimeoutMs = 2 ** 31 - 1;
 
 /** `never` stands for the argument types that the command declares. */
 type Act = (...given: never[]) => Promise<void>;
@@ -58,14 +58,14 @@ export function lazyClusterAction(find: () => Promise<ActInCluster>, limitMs?: n
 }
 
 /** Like `lazyClusterAction`, for a command whose first argument names an instance or a profile. The function gets that object. */
-export function doesWithConfigured(
-  kind: ConfiguredKind,
-  find: () => Promise<(owner: Configured, ...given: never[]) => Promise<void> | void>,
+export function lazyInstanceOrProfileAction(
+  kind: InstanceOrProfileKind,
+  find: () => Promise<(owner: InstanceOrProfile, ...given: never[]) => Promise<void> | void>,
 ) {
   return lazyClusterAction(async () => {
-    const [act, { openConfigured }] = await Promise.all([find(), import('../instance/shared/configured.ts')]);
+    const [act, { openInstanceOrProfile }] = await Promise.all([find(), import('../instance/shared/configured.ts')]);
     return async (connection, name: string, ...given: never[]) => {
-      await act(await openConfigured(connection, kind, name), ...given);
+      await act(await openInstanceOrProfile(connection, kind, name), ...given);
     };
   });
 }
@@ -79,12 +79,12 @@ function readGiven(given: readonly unknown[]): readonly unknown[] {
 }
 
 /** Adds a subcommand that works in one namespace. */
-export function addNamespaced(parent: Command, usage: string, description: string): Command {
+export function addNamespacedCommand(parent: Command, usage: string, description: string): Command {
   return parent.command(usage).description(description).addOption(namespaceOption());
 }
 
 /** Adds `list`, with its alias and output formats, for objects that have no namespace. */
-export function addList(parent: Command, description: string, usage = 'list'): Command {
+export function addListCommand(parent: Command, description: string, usage = 'list'): Command {
   return parent
     .command(usage)
     .alias('ls')

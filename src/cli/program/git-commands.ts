@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyClusterAction,
   formatOption,
   listOption,
@@ -17,7 +17,7 @@ export function addGitCommands(program: Command): void {
   const git = program
     .command('git')
     .description('manage Git repositories that the cluster applies continuously');
-  const add = (usage: string, description: string): Command => addNamespaced(git, usage, description);
+  const add = (usage: string, description: string): Command => addNamespacedCommand(git, usage, description);
   add('add <name> <url>', 'add a repository, and wait until its first commit is applied')
     .requiredOption('--service-account <name>', 'the ServiceAccount whose permissions are used to apply it')
     .option('--branch <name>', "the branch to follow; default: the server's default branch")

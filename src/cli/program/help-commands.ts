@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { findSubcommand } from '../completion/candidates.ts';
-import { nameKnown } from '../../base/name-known.ts';
+import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import { findEquivalentCommand, findUsageHint } from './lxc-words.ts';
 
 /** The program has over fifty commands, too many for one flat list. */
@@ -70,7 +70,7 @@ function refuseWord(command: Command, word: string): never {
     return command.error(`error: "${path} ${word}" is not supported yet; the closest is: ${nearest}`);
   const known = command.createHelp().visibleCommands(command);
   const names = known.map((one) => one.name());
-  return command.error(`error: unknown command "${path} ${word}"; ${nameKnown(word, names)}`);
+  return command.error(`error: unknown command "${path} ${word}"; ${suggestValidValues(word, names)}`);
 }
 
 function pathOf(command: Command): string {

@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { addList, lazyAction, lazyClusterAction, listOption, readNumber } from './flags.ts';
+import { addListCommand, lazyAction, lazyClusterAction, listOption, readNumber } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
 export function addHostCommands(program: Command): void {
   const host = program.command('host').description('provision hosts for a cluster, as VMs or from MAAS');
   addCreateCommand(host);
-  addList(host, 'list the hosts that were provisioned for this cluster').action(
+  addListCommand(host, 'list the hosts that were provisioned for this cluster').action(
     lazyClusterAction(async () => (await import('../host/hosts.ts')).listHosts),
   );
   addPlaceOptions(host.command('delete <name...>'))
@@ -25,7 +25,7 @@ export function addHostCommands(program: Command): void {
     .command('hand-over', { hidden: true })
     .description("serve this host's kubeconfig once, to a client with the key given on standard input")
     .addOption(dataDirOption())
-    .action(lazyAction(async () => (await import('../host/hosts.ts')).handOver));
+    .action(lazyAction(async () => (await import('../host/hosts.ts')).serveAdminKubeconfig));
 }
 
 function addCreateCommand(host: Command): void {

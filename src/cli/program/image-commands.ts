@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander';
 import {
-  addList,
-  addNamespaced,
+  addListCommand,
+  addNamespacedCommand,
   lazyAction,
   lazyClusterAction,
   formatOption,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   outputOption,
 } from './flags.ts';
@@ -22,7 +22,7 @@ const forceHelp =
 /** Adds the commands that correspond to `lxc image`, and to the image-related part of `lxc remote`. */
 export function addImageCommands(program: Command): void {
   const image = program.command('image').description('manage images').addHelpText('after', help);
-  addNamespaced(
+  addNamespacedCommand(
     image,
     'list [words...]',
     'list images, or those of a remote: muster image list images: debian arch=amd64',
@@ -30,8 +30,8 @@ export function addImageCommands(program: Command): void {
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(lazyClusterAction(async () => (await load()).listImages, longestMs));
-  addNamespaced(image, 'show <image>', 'show the details of an image')
+    .action(lazyClusterAction(async () => (await load()).listImages, maxTimeoutMs));
+  addNamespacedCommand(image, 'show <image>', 'show the details of an image')
     .alias('info')
     .action(lazyClusterAction(async () => (await load()).showImage));
   image
@@ -40,16 +40,16 @@ export function addImageCommands(program: Command): void {
     .addOption(new Option('--alias <name>', 'name of the image; default: derived from the file name'))
     .option('--vm', 'import a VM image; a plain qcow2 or raw disk is enough')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../image/import.ts')).importOneImage, longestMs));
+    .action(lazyClusterAction(async () => (await import('../image/import.ts')).importOneImage, maxTimeoutMs));
   image
     .command('copy <image> [name]')
     .description('copy an image from a remote, or under another name')
     .option('--vm', 'use the VM image')
     .option('--auto-update', "keep it updated to the remote's newest version")
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).copyOneImage, longestMs));
-  addNamespaced(image, 'refresh <image>', "update an image to its remote's newest version").action(
-    lazyClusterAction(async () => (await import('../image/refresh.ts')).refreshImage, longestMs),
+    .action(lazyClusterAction(async () => (await load()).copyOneImage, maxTimeoutMs));
+  addNamespacedCommand(image, 'refresh <image>', "update an image to its remote's newest version").action(
+    lazyClusterAction(async () => (await import('../image/refresh.ts')).refreshImage, maxTimeoutMs),
   );
   image
     .command('build <system> [file]')
@@ -71,11 +71,11 @@ export function addImageCommands(program: Command): void {
 }
 
 function addExportCommand(image: Command): void {
-  addNamespaced(
+  addNamespacedCommand(
     image,
     'export <image> [file]',
     'export an image to FILE for "muster image import"; separate metadata goes to FILE.meta',
-  ).action(lazyClusterAction(async () => (await import('../image/export.ts')).exportImage, longestMs));
+  ).action(lazyClusterAction(async () => (await import('../image/export.ts')).exportImage, maxTimeoutMs));
 }
 
 function addAliasCommands(image: Command): void {
@@ -84,7 +84,7 @@ function addAliasCommands(image: Command): void {
     .command('create <name> <image>')
     .addOption(namespaceOption())
     .description('add an alias to an image')
-    .action(lazyClusterAction(async () => (await load()).createAlias, longestMs));
+    .action(lazyClusterAction(async () => (await load()).createAlias, maxTimeoutMs));
   alias
     .command('delete <image>')
     .alias('rm')
@@ -97,7 +97,7 @@ function addAliasCommands(image: Command): void {
 function addRemoteCommands(program: Command): void {
   const loadRemotes = () => import('../remote.ts');
   const remote = program.command('remote').description('manage image servers');
-  addList(remote, 'list them').action(lazyClusterAction(async () => (await loadRemotes()).listRemotes));
+  addListCommand(remote, 'list them').action(lazyClusterAction(async () => (await loadRemotes()).listRemotes));
   remote
     .command('add <name> <url>')
     .description('add a simplestreams server or a registry, for all namespaces')

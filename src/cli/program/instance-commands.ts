@@ -1,19 +1,19 @@
 import { Option, type Command } from 'commander';
 import { columnsHelp } from '../instance/shared/instance-columns.ts';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyAction,
   lazyClusterAction,
   formatOption,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   noWaitOption,
   outputOption,
 } from './flags.ts';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
-import { takesInput } from './input-hooks.ts';
-import { spellOutEphemeral } from './lxc-words.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
+import { expandEphemeralFlag } from './lxc-words.ts';
 
 const filtersHelp = `
 KEY=VALUE is a filter, and all filters must match: name, status, type, location, image, profile, ipv4 and ipv6 (an address
@@ -52,7 +52,7 @@ export function addInstanceCommands(program: Command): void {
     .addOption(outputOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await import('../instance/info.ts')).printInstance));
-  addNamespaced(
+  addNamespacedCommand(
     program,
     'top [instance]',
     'list the resource usage of running instances, busiest first; for one instance, its last hour',
@@ -66,7 +66,7 @@ export function addInstanceCommands(program: Command): void {
 }
 
 function addListCommand(program: Command): void {
-  addNamespaced(
+  addNamespacedCommand(
     program,
     'list [instances...]',
     'list instances, optionally filtered by name prefix or regular expression',
@@ -82,7 +82,7 @@ function addListCommand(program: Command): void {
 }
 
 function addLaunchCommand(program: Command, name: string, description: string): Command {
-  const launch = takesInput('Instance', program.command(`${name} <image> [name] [command...]`))
+  const launch = acceptStdinDocument('Instance', program.command(`${name} <image> [name] [command...]`))
     .description(description)
     .addOption(listOption('-c, --config <key=value>', 'a setting, such as limits.memory=512MiB'))
     .addOption(
@@ -122,12 +122,12 @@ function addLaunchCommand(program: Command, name: string, description: string): 
     })
     .action(
       lazyClusterAction(
-        async () => (await import('../instance/launch.ts')).launchWithWords,
-        longestMs, // the image may have to be downloaded first
+        async () => (await import('../instance/launch.ts')).launchFromArguments,
+        maxTimeoutMs, // the image may have to be downloaded first
       ),
     );
   const parseOptions = launch.parseOptions.bind(launch);
-  launch.parseOptions = (words) => parseOptions(spellOutEphemeral(words));
+  launch.parseOptions = (words) => parseOptions(expandEphemeralFlag(words));
   return launch;
 }
 
@@ -143,7 +143,7 @@ function addStateCommands(program: Command): void {
     )
     .addOption(namespaceOption())
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await load()).startInstances, longestMs));
+    .action(lazyClusterAction(async () => (await load()).startInstances, maxTimeoutMs));
   program
     .command('stop [instances...]')
     .description('shut instances down, and wait until they have stopped')
@@ -156,12 +156,12 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await load()).stopInstances, longestMs));
-  addNamespaced(program, 'freeze <instances...>', 'pause instances, keeping their memory')
+    .action(lazyClusterAction(async () => (await load()).stopInstances, maxTimeoutMs));
+  addNamespacedCommand(program, 'freeze <instances...>', 'pause instances, keeping their memory')
     .alias('pause')
     .addOption(noWaitOption())
     .action(lazyClusterAction(async () => (await load()).freezeInstances, instanceCommandMs));
-  addNamespaced(program, 'unfreeze <instances...>', 'resume frozen instances')
+  addNamespacedCommand(program, 'unfreeze <instances...>', 'resume frozen instances')
     .alias('resume')
     .addOption(noWaitOption())
     .action(lazyClusterAction(async () => (await load()).unfreezeInstances, instanceCommandMs));
@@ -172,7 +172,7 @@ function addStateCommands(program: Command): void {
     .addOption(namespaceOption())
     .option('-f, --force', 'kill them instead of waiting for their shutdown')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await load()).restartInstances, longestMs));
+    .action(lazyClusterAction(async () => (await load()).restartInstances, maxTimeoutMs));
 }
 
 function addDeleteCommand(program: Command): void {

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { linkVariable } from '../shared/link-variable.ts';
+import { clusterLinkEnvVar } from '../shared/cluster-link-env-var.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { addList, lazyClusterAction, listOption, longestMs, outputOption } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { addListCommand, lazyClusterAction, listOption, maxTimeoutMs, outputOption } from './flags.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 /** These commands act on this host, or change what a kubeconfig trusts. A linked cluster must not influence either. */
 const ownCommands = new Set([
@@ -21,7 +21,7 @@ export function addClusterOption(program: Command): void {
       new Option(
         '--cluster <link>',
         "send the command to a linked cluster, with the link's permissions there",
-      ).env(linkVariable),
+      ).env(clusterLinkEnvVar),
     )
     .hook('preAction', (_program, command) => {
       const { cluster = '' } = program.opts<{ readonly cluster?: string }>();
@@ -33,7 +33,7 @@ export function addClusterOption(program: Command): void {
           `"muster ${name}" does not work through a link; use a kubeconfig of cluster ${cluster}`,
         );
       }
-      process.env[linkVariable] = cluster;
+      process.env[clusterLinkEnvVar] = cluster;
     });
 }
 
@@ -42,7 +42,7 @@ export function addLinkCommands(cluster: Command): void {
   const load = () => import('../cluster/link/link-words.ts');
   const link = cluster.command('link').description('manage links to other clusters');
   addCreateCommand(link);
-  addList(link, 'list the links and their states').action(
+  addListCommand(link, 'list the links and their states').action(
     lazyClusterAction(async () => (await load()).listLinks),
   );
   link
@@ -58,7 +58,7 @@ export function addLinkCommands(cluster: Command): void {
     .command('edit <link>')
     .description("edit a link's groups, addresses and description, in an editor or from standard input")
     .action(
-      lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editLink, longestMs),
+      lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editLink, maxTimeoutMs),
     );
   link
     .command('get <link> <key>')
@@ -80,7 +80,7 @@ export function addLinkCommands(cluster: Command): void {
 }
 
 function addCreateCommand(link: Command): void {
-  takesInput('ClusterLink', link.command('create <name> [key=value...]'))
+  acceptStdinDocument('ClusterLink', link.command('create <name> [key=value...]'))
     .description('create a link: print a token for the other cluster, or use its token')
     .option('--token <token>', 'the token from the other cluster; "-" reads it from standard input')
     .addOption(listOption('--auth-group <group>', 'the local group that the other cluster joins'))
@@ -109,6 +109,6 @@ function addCreateCommand(link: Command): void {
     )
     .option('-q, --quiet', 'print only the token')
     .action(
-      lazyClusterAction(async () => (await import('../cluster/link/create-link.ts')).createLink, longestMs),
+      lazyClusterAction(async () => (await import('../cluster/link/create-link.ts')).createLink, maxTimeoutMs),
     );
 }

@@ -62,7 +62,7 @@ export function findEquivalentCommand(words: string): string | undefined {
 }
 
 /** `-e` is `--ephemeral` to lxc and `--env` to Docker. Only the latter is followed by NAME=VALUE. */
-export function spellOutEphemeral(words: readonly string[]): string[] {
+export function expandEphemeralFlag(words: readonly string[]): string[] {
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   return words.map((word, index) =>
     word === '-e' && index < end && !/^(?!-).*=/s.test(words[index + 1] ?? '') ? '--ephemeral' : word,

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { lazyClusterAction, longestMs, noWaitOption, readNumber } from './flags.ts';
+import { lazyClusterAction, maxTimeoutMs, noWaitOption, readNumber } from './flags.ts';
 
 /** Adds the commands `muster cluster evacuate`, `restore`, `upgrade`, `shutdown` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
@@ -11,11 +11,11 @@ export function addMaintenanceCommands(cluster: Command): void {
       'for all instances: auto, migrate, refresh-migrate, live-migrate, stop, stateful-stop or force-stop',
     )
     .option('--force', 'evacuate even if the database has no quorum without the member')
-    .action(lazyClusterAction(async () => (await load()).evacuateMember, longestMs));
+    .action(lazyClusterAction(async () => (await load()).evacuateMember, maxTimeoutMs));
   addSharedFlags(cluster.command('restore <member>'))
     .description('put a member back into service, and move its instances back')
     .addOption(new Option('--action <mode>', 'do not move instances back').choices(['skip']))
-    .action(lazyClusterAction(async () => (await load()).restoreMember, longestMs));
+    .action(lazyClusterAction(async () => (await load()).restoreMember, maxTimeoutMs));
   cluster
     .command('upgrade')
     .description(
@@ -31,7 +31,7 @@ export function addMaintenanceCommands(cluster: Command): void {
     )
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));
+    .action(lazyClusterAction(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, maxTimeoutMs));
   cluster
     .command('shutdown')
     .description('stop all instances in order, and then Ceph, so that all hosts can be powered off')
@@ -44,7 +44,7 @@ export function addMaintenanceCommands(cluster: Command): void {
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
     .action(
-      lazyClusterAction(async () => (await import('../cluster/shutdown.ts')).shutDownCluster, longestMs),
+      lazyClusterAction(async () => (await import('../cluster/shutdown.ts')).shutDownCluster, maxTimeoutMs),
     );
   cluster
     .command('balance')

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import {
   lazyClusterAction,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   noWaitOption,
   targetProjectOption,
@@ -33,7 +33,7 @@ export function addMoveCommands(program: Command): void {
     .option('--network <network>', 'the network of all its NICs')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).copyInstance, longestMs));
+    .action(lazyClusterAction(async () => (await load()).copyInstance, maxTimeoutMs));
   program
     .command('move <instance> [name]')
     .alias('mv')
@@ -51,13 +51,13 @@ export function addMoveCommands(program: Command): void {
     .addOption(targetProjectOption())
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../instance/move.ts')).moveInstance, longestMs));
+    .action(lazyClusterAction(async () => (await import('../instance/move.ts')).moveInstance, maxTimeoutMs));
   program
     .command('rename <instance> <name>')
     .description('rename an instance; a running one is restarted')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).renameInstance, longestMs));
+    .action(lazyClusterAction(async () => (await load()).renameInstance, maxTimeoutMs));
   program
     .command('rebuild <image> [instance]')
     .usage('[options] [image] <instance>')
@@ -67,5 +67,5 @@ export function addMoveCommands(program: Command): void {
     .option('-f, --force', 'rebuild even if the instance is running')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).rebuildInstance, longestMs));
+    .action(lazyClusterAction(async () => (await load()).rebuildInstance, maxTimeoutMs));
 }

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
-import { addList, addNamespaced, lazyClusterAction, longestMs } from './flags.ts';
+import { addListCommand, addNamespacedCommand, lazyClusterAction, maxTimeoutMs } from './flags.ts';
 import { addPolicyCommands } from './network-policy-commands.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 const examples = `
   muster network create fabric bridge.mode=vxlan ipv6.address=auto
@@ -17,7 +17,7 @@ export function addNetworkCommands(program: Command): void {
     .command('network')
     .description('manage networks and network policies')
     .addHelpText('after', examples);
-  addList(network, 'list the networks').action(lazyClusterAction(async () => (await load()).listNetworks));
+  addListCommand(network, 'list the networks').action(lazyClusterAction(async () => (await load()).listNetworks));
   network
     .command('show <network>')
     .description('print a network as YAML')
@@ -30,7 +30,7 @@ export function addNetworkCommands(program: Command): void {
     .command('list-leases <network>')
     .description('list the assigned addresses')
     .action(lazyClusterAction(async () => (await loadState()).listLeases));
-  takesInput('Network', network.command('create <name> [settings...]'))
+  acceptStdinDocument('Network', network.command('create <name> [settings...]'))
     .description('create a network on every member; with bridge.mode=vxlan it spans them')
     .option('-t, --type <type>', 'network type, such as ovn or macvlan (default: "bridge")')
     .option('--target <member>', 'the member, for member-specific settings')
@@ -39,7 +39,7 @@ export function addNetworkCommands(program: Command): void {
     .command('edit <network>')
     .description('edit a network in an editor, or from standard input')
     .option('--target <member>', "the member, for member-specific keys in LXD's form")
-    .action(lazyClusterAction(async () => (await load()).editNetwork, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editNetwork, maxTimeoutMs));
   network
     .command('get <network> <key>')
     .description('print a setting, or nothing if it has its default')
@@ -55,12 +55,12 @@ export function addNetworkCommands(program: Command): void {
     .description('reset a setting to its default')
     .option('--target <member>', 'the member, for a member-specific setting')
     .action(lazyClusterAction(async () => (await load()).unsetNetwork, instanceCommandMs));
-  addNamespaced(
+  addNamespacedCommand(
     network,
     'attach <network> <instance> [device]',
     'add a NIC to an instance, even while it runs',
   ).action(lazyClusterAction(async () => (await load()).attachNetwork));
-  addNamespaced(network, 'detach <network> <instance> [device]', 'remove a NIC from an instance').action(
+  addNamespacedCommand(network, 'detach <network> <instance> [device]', 'remove a NIC from an instance').action(
     lazyClusterAction(async () => (await load()).detachNetwork),
   );
   network

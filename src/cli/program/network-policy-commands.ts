@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyClusterAction,
   formatOption,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   outputOption,
 } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 const load = () => import('../network/policies.ts');
 
@@ -21,14 +21,14 @@ addresses, subnets and FIRST-LAST; the remote end also takes $SET, LABEL=VALUE, 
 export function addPolicyCommands(network: Command): void {
   addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
   const set = addKind(network, 'address-set', 'manage address sets for ACL rules');
-  takesInput(
+  acceptStdinDocument(
     'NetworkAddressSet',
-    addNamespaced(set, 'create <name> [addresses...]', 'create an address set'),
+    addNamespacedCommand(set, 'create <name> [addresses...]', 'create an address set'),
   ).action(lazyClusterAction(async () => (await load()).createAddressSet));
-  addNamespaced(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
+  addNamespacedCommand(set, 'add <name> <addresses...>', 'add addresses or subnets').action(
     lazyClusterAction(async () => (await load()).addAddresses),
   );
-  addNamespaced(set, 'remove <name> <addresses...>', 'remove entries').action(
+  addNamespacedCommand(set, 'remove <name> <addresses...>', 'remove entries').action(
     lazyClusterAction(async () => (await load()).removeAddresses),
   );
   const forward = addKind(
@@ -36,9 +36,9 @@ export function addPolicyCommands(network: Command): void {
     'forward',
     'manage addresses that forward to one instance, or balance over several',
   );
-  takesInput(
+  acceptStdinDocument(
     'NetworkForward',
-    addNamespaced(
+    addNamespacedCommand(
       forward,
       'create <name> <network> <listen-address> <targets...>',
       'create a forward; a target is an instance, an address or LABEL=VALUE',
@@ -46,7 +46,7 @@ export function addPolicyCommands(network: Command): void {
   )
     .addOption(listOption('-p, --port <port>', 'forward only this port: 443, 443:8443, 8000-8010 or 53/udp'))
     .action(lazyClusterAction(async () => (await load()).createForward));
-  addNamespaced(
+  addNamespacedCommand(
     network,
     'trace <from> <to> [port]',
     'trace a packet between instances or addresses, and show what would block it',
@@ -60,7 +60,7 @@ export function addPolicyCommands(network: Command): void {
 }
 
 function addAclCommands(acl: Command): void {
-  takesInput('NetworkACL', addNamespaced(acl, 'create <name>', 'create an ACL'))
+  acceptStdinDocument('NetworkACL', addNamespacedCommand(acl, 'create <name>', 'create an ACL'))
     .option(
       '-l, --selector <labels>',
       'the instances that it applies to: LABEL=VALUE, or * for the whole namespace',
@@ -72,11 +72,11 @@ function addAclCommands(acl: Command): void {
     .option('--egress <action>', 'action for egress that matches no rule; default reject, if there are rules')
     .action(lazyClusterAction(async () => (await load()).createAcl));
   const rule = acl.command('rule').description('change the rules of an ACL; the first match wins');
-  addNamespaced(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
+  addNamespacedCommand(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
     .option('--position <number>', 'position, counted from 1; default: last')
     .addHelpText('after', ruleHelp)
     .action(lazyClusterAction(async () => (await load()).addRule));
-  addNamespaced(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
+  addNamespacedCommand(rule, 'remove <acl> <direction> <position>', 'remove a rule, counted from 1').action(
     lazyClusterAction(async () => (await load()).removeRule),
   );
 }
@@ -85,15 +85,15 @@ function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', desc
   const kind = network.command(word).description(description);
   const lazyAction = (verb: 'delete' | 'list' | 'show') =>
     lazyClusterAction(async () => (await load()).kinds[word][verb]);
-  addNamespaced(kind, 'list', 'list them in the namespace')
+  addNamespacedCommand(kind, 'list', 'list them in the namespace')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(lazyAction('list'));
-  addNamespaced(kind, 'show <name>', 'print one as YAML').action(lazyAction('show'));
-  addNamespaced(kind, 'edit <name>', 'edit one in an editor, or from standard input').action(
-    lazyClusterAction(async () => (await load()).kinds[word].edit, longestMs),
+  addNamespacedCommand(kind, 'show <name>', 'print one as YAML').action(lazyAction('show'));
+  addNamespacedCommand(kind, 'edit <name>', 'edit one in an editor, or from standard input').action(
+    lazyClusterAction(async () => (await load()).kinds[word].edit, maxTimeoutMs),
   );
-  addNamespaced(kind, 'delete <name>', 'delete one').action(lazyAction('delete'));
+  addNamespacedCommand(kind, 'delete <name>', 'delete one').action(lazyAction('delete'));
   return kind;
 }

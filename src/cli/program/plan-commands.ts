@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import { planLevels } from '../../api/plan.ts';
-import { addNamespaced, lazyClusterAction, listOption } from './flags.ts';
+import { addNamespacedCommand, lazyClusterAction, listOption } from './flags.ts';
 
 // The timeout allows for the server's deadline of a minute, and for reading the files before that.
 const planMs = 120_000;
@@ -11,7 +11,7 @@ Exit code: 0 if no effect is more severe than --allow. Otherwise 3 for changes, 
 1 and 2 mean that there is no plan.`;
 
 export function addPlanCommand(program: Command): void {
-  addNamespaced(program, 'plan', 'show what applying manifests would do, without changing anything')
+  addNamespacedCommand(program, 'plan', 'show what applying manifests would do, without changing anything')
     .addOption(
       listOption('-f, --filename <file>', 'a manifest, a directory of them, or - for standard input'),
     )

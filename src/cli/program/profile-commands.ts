@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import { addDeviceCommands } from './device-commands.ts';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyClusterAction,
-  doesWithConfigured,
+  lazyInstanceOrProfileAction,
   formatOption,
-  longestMs,
+  maxTimeoutMs,
   outputOption,
 } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 const load = () => import('../profile/profiles.ts');
 
@@ -17,16 +17,16 @@ export function addProfileCommands(program: Command): void {
   const profile = program
     .command('profile')
     .description('manage profiles: settings and devices that instances share');
-  const add = (usage: string, description: string): Command => addNamespaced(profile, usage, description);
+  const add = (usage: string, description: string): Command => addNamespacedCommand(profile, usage, description);
   add('list', 'list the profiles')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
     .action(lazyClusterAction(async () => (await load()).listProfiles));
   add('show <profile>', 'print a profile').action(
-    doesWithConfigured('profile', async () => (await load()).showProfile),
+    lazyInstanceOrProfileAction('profile', async () => (await load()).showProfile),
   );
-  takesInput(
+  acceptStdinDocument(
     'Profile',
     add('create <name> [settings...]', 'create a profile: muster profile create small limits.memory=256MiB'),
   ).action(lazyClusterAction(async () => (await load()).createProfile));
@@ -40,16 +40,16 @@ export function addProfileCommands(program: Command): void {
     .alias('rm')
     .action(lazyClusterAction(async () => (await load()).deleteProfile));
   add('edit <profile>', 'edit a profile in an editor, or from standard input').action(
-    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, longestMs),
+    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, maxTimeoutMs),
   );
   add('get <profile> <key>', 'print a setting').action(
-    doesWithConfigured('profile', async () => (await load()).printProfileKey),
+    lazyInstanceOrProfileAction('profile', async () => (await load()).printProfileKey),
   );
   add('set <profile> <settings...>', 'change settings, for all instances that use it').action(
-    doesWithConfigured('profile', async () => (await load()).setProfileKeys),
+    lazyInstanceOrProfileAction('profile', async () => (await load()).setProfileKeys),
   );
   add('unset <profile> <key>', 'unset a setting').action(
-    doesWithConfigured('profile', async () => (await load()).unsetProfileKey),
+    lazyInstanceOrProfileAction('profile', async () => (await load()).unsetProfileKey),
   );
   add(
     'add <instance> <profile>',

@@ -1,15 +1,15 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
-import { addList, lazyClusterAction, noWaitOption } from './flags.ts';
+import { addListCommand, lazyClusterAction, noWaitOption } from './flags.ts';
 import { addReplicaModeCommands } from './replication-commands.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 /** `lxc project …`. A project is a namespace. */
 export function addProjectCommands(program: Command): void {
   const load = () => import('../project.ts');
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
-  addList(project, 'list the namespaces').action(lazyClusterAction(async () => (await load()).listProjects));
-  takesInput(
+  addListCommand(project, 'list the namespaces').action(lazyClusterAction(async () => (await load()).listProjects));
+  acceptStdinDocument(
     'Namespace',
     project.command('create <name>'),
     'Standard input can hold the project as "lxc project show" prints it.',

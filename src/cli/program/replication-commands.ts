@@ -1,20 +1,20 @@
 import type { Command } from 'commander';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyClusterAction,
   formatOption,
-  longestMs,
+  maxTimeoutMs,
   noWaitOption,
   outputOption,
 } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 /** Adds the `muster replicator` commands, which correspond to `lxc replicator`. */
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replicator/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
-  const add = (usage: string, description: string): Command => addNamespaced(replicator, usage, description);
-  takesInput(
+  const add = (usage: string, description: string): Command => addNamespacedCommand(replicator, usage, description);
+  acceptStdinDocument(
     'Replicator',
     add(
       'create <name> [key=value...]',
@@ -37,7 +37,7 @@ export function addReplicatorCommands(program: Command): void {
   add('edit <replicator>', 'edit it in an editor, or from standard input').action(
     lazyClusterAction(
       async () => (await import('../shared/forms/edit-settings.ts')).editReplicator,
-      longestMs,
+      maxTimeoutMs,
     ),
   );
   add('get <replicator> <key>', 'print a key').action(
@@ -55,7 +55,7 @@ export function addReplicatorCommands(program: Command): void {
   add('run <replicator>', 'replicate everything now')
     .option('--restore', 'copy in reverse, into this namespace, which must be a standby')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await load()).runReplicator, longestMs));
+    .action(lazyClusterAction(async () => (await load()).runReplicator, maxTimeoutMs));
 }
 
 /** Adds the commands that correspond to `lxc project promote-replica` and its related commands. */

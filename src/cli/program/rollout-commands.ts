@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { addNamespaced, lazyClusterAction, longestMs, readNumber } from './flags.ts';
+import { addNamespacedCommand, lazyClusterAction, maxTimeoutMs, readNumber } from './flags.ts';
 
 const load = () => import('../rollout.ts');
 
@@ -9,7 +9,7 @@ export function addRolloutCommands(program: Command): void {
     .command('rollout')
     .description('follow, undo and control the updates of an InstanceSet');
   const add = (verb: string, description: string): Command =>
-    addNamespaced(rollout, `${verb} <set>`, description);
+    addNamespacedCommand(rollout, `${verb} <set>`, description);
   const outputOption = (): Option =>
     new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table');
   add('status', 'wait until the rollout is complete or has failed, and print its progress')
@@ -20,7 +20,7 @@ export function addRolloutCommands(program: Command): void {
       'after',
       '\nExit code: 0 complete, 1 failed or stalled, 3 paused, or still in progress after the wait.',
     )
-    .action(lazyClusterAction(async () => (await load()).showStatus, longestMs));
+    .action(lazyClusterAction(async () => (await load()).showStatus, maxTimeoutMs));
   add('history', 'list the revisions of the template')
     .option('--revision <number>', 'print the template of this revision', readNumber(1, 1e9))
     .addOption(outputOption())

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { lazyAction, lazyClusterAction, listOption, longestMs, namespaceOption } from './flags.ts';
+import { lazyAction, lazyClusterAction, listOption, maxTimeoutMs, namespaceOption } from './flags.ts';
 
 /** Commands that run programs inside instances, on any member. */
 export function addSessionCommands(program: Command): void {
@@ -19,7 +19,7 @@ export function addSessionCommands(program: Command): void {
     .option('--lines <count>', 'print at most this many of the last lines')
     .option('--probes', 'print the output of its last failed readiness and liveness commands instead')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../instance/log.ts')).printLog, longestMs));
+    .action(lazyClusterAction(async () => (await import('../instance/log.ts')).printLog, maxTimeoutMs));
   program
     .command('console <instance>')
     .description("attach to an instance's console; Ctrl-A q detaches")

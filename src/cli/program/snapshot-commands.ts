@@ -1,10 +1,10 @@
 import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import {
-  addNamespaced,
+  addNamespacedCommand,
   lazyClusterAction,
   listOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   noSizeOption,
 } from './flags.ts';
@@ -22,7 +22,7 @@ export function addSnapshotCommands(program: Command): void {
     )
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).takeSnapshot, instanceCommandMs));
-  addNamespaced(
+  addNamespacedCommand(
     program,
     'restore <instance> <snapshot>',
     'restore an instance from a snapshot; the present disk goes to the trash, if that is on',
@@ -38,14 +38,14 @@ export function addSnapshotCommands(program: Command): void {
     .option('--alias <name>', "name of the image; default: the instance's name")
     .option('--reuse', 'replace the content of an image that has this name')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).publishInstance, longestMs));
+    .action(lazyClusterAction(async () => (await load()).publishInstance, maxTimeoutMs));
   program
     .command('export <instance> [file]')
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
     .option('--with-volumes', 'include its writable volumes, without their snapshots')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../export.ts')).exportInstance, longestMs));
+    .action(lazyClusterAction(async () => (await import('../export.ts')).exportInstance, maxTimeoutMs));
   program
     .command('import <file> [name]')
     .description(
@@ -62,6 +62,6 @@ export function addSnapshotCommands(program: Command): void {
     .addOption(noSizeOption())
     .addOption(namespaceOption())
     .action(
-      lazyClusterAction(async () => (await import('../import/import.ts')).importAnyInstance, longestMs),
+      lazyClusterAction(async () => (await import('../import/import.ts')).importAnyInstance, maxTimeoutMs),
     );
 }

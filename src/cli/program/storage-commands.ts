@@ -2,17 +2,17 @@ import { type Command, Option } from 'commander';
 import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
-  addList,
-  addNamespaced,
+  addListCommand,
+  addNamespacedCommand,
   lazyClusterAction,
   formatOption,
-  longestMs,
+  maxTimeoutMs,
   namespaceOption,
   noSizeOption,
   outputOption,
   targetProjectOption,
 } from './flags.ts';
-import { takesInput } from './input-hooks.ts';
+import { acceptStdinDocument } from './input-hooks.ts';
 
 const examples = `
   muster storage create fast btrfs size=50GiB
@@ -29,7 +29,7 @@ export function addStorageCommands(program: Command): void {
     .command('storage')
     .description('manage storage pools and volumes')
     .addHelpText('after', examples);
-  addList(storage, 'list the pools').action(lazyClusterAction(async () => (await load()).listPools));
+  addListCommand(storage, 'list the pools').action(lazyClusterAction(async () => (await load()).listPools));
   storage
     .command('info <pool>')
     .description("show a pool's state and usage on each member")
@@ -41,8 +41,8 @@ export function addStorageCommands(program: Command): void {
   storage
     .command('edit <pool>')
     .description('edit a pool in an editor, or from standard input')
-    .action(lazyClusterAction(async () => (await load()).editPool, longestMs));
-  takesInput('StoragePool', storage.command('create <pool> <driver> [settings...]'))
+    .action(lazyClusterAction(async () => (await load()).editPool, maxTimeoutMs));
+  acceptStdinDocument('StoragePool', storage.command('create <pool> <driver> [settings...]'))
     .description('create a pool on every member, with the driver dir, btrfs, lvm, zfs, ceph, cephfs or nfs')
     .option('--target <member>', 'the member that source=... applies to')
     .action(lazyClusterAction(async () => (await load()).createPool, instanceCommandMs));
@@ -73,7 +73,7 @@ function addVolumeCommands(parent: Command): void {
   const volume = parent
     .command('volume')
     .description('manage custom volumes, which outlive the instances that use them');
-  addNamespaced(volume, 'list [pool]', 'list the volumes')
+  addNamespacedCommand(volume, 'list [pool]', 'list the volumes')
     .alias('ls')
     .addOption(outputOption())
     .addOption(formatOption())
@@ -85,7 +85,7 @@ function addVolumeCommands(parent: Command): void {
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).printVolume));
   addVolumeFormCommands(volume);
-  takesInput('StorageVolume', volume.command('create <pool> <volume> [settings...]'))
+  acceptStdinDocument('StorageVolume', volume.command('create <pool> <volume> [settings...]'))
     .description('create a volume, for example with size=20GiB')
     .addOption(
       new Option('--type <type>', 'content type; block is a disk for virtual machines').choices([
@@ -115,12 +115,12 @@ function addVolumeCommands(parent: Command): void {
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).deleteVolume));
-  addNamespaced(
+  addNamespacedCommand(
     volume,
     'attach <pool> <volume> <instance> [place...]',
     'attach a volume to an instance, even while it runs: [DEVICE] PATH, or [DEVICE] for a block or iso volume',
   ).action(lazyClusterAction(async () => (await load()).attachVolume));
-  addNamespaced(
+  addNamespacedCommand(
     volume,
     'detach <pool> <volume> <instance> [device]',
     'detach a volume from an instance',
@@ -131,12 +131,12 @@ function addVolumeCommands(parent: Command): void {
 
 function addVolumeFormCommands(volume: Command): void {
   const load = () => import('../volume/volumes.ts');
-  addNamespaced(volume, 'show <pool> <volume>', 'print a volume as YAML')
+  addNamespacedCommand(volume, 'show <pool> <volume>', 'print a volume as YAML')
     .addOption(whoseOption())
     .action(lazyClusterAction(async () => (await load()).showVolume));
-  addNamespaced(volume, 'edit <pool> <volume>', 'edit a volume in an editor, or from standard input')
+  addNamespacedCommand(volume, 'edit <pool> <volume>', 'edit a volume in an editor, or from standard input')
     .addOption(whoseOption())
-    .action(lazyClusterAction(async () => (await load()).editVolume, longestMs));
+    .action(lazyClusterAction(async () => (await load()).editVolume, maxTimeoutMs));
 }
 
 function addVolumeSnapshotCommands(volume: Command): void {
@@ -170,7 +170,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--destination-target <member>', 'the target member; default: the same member')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).copyVolume, longestMs));
+    .action(lazyClusterAction(async () => (await load()).copyVolume, maxTimeoutMs));
   volume
     .command('move <source> <target>')
     .alias('mv')
@@ -181,14 +181,14 @@ function addVolumeCopyCommands(volume: Command): void {
     .addOption(whoseOption())
     .addOption(targetProjectOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../volume/move.ts')).moveVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../volume/move.ts')).moveVolume, maxTimeoutMs));
   volume
     .command('export <pool> <volume> [file]')
     .description('export a volume with its snapshots to a file, even while it is in use')
     .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../export.ts')).exportVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../export.ts')).exportVolume, maxTimeoutMs));
   volume
     .command('import <pool> <file> [name]')
     .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')
@@ -202,7 +202,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--dry-run', 'print the volume as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../import/import.ts')).importAnyVolume, longestMs));
+    .action(lazyClusterAction(async () => (await import('../import/import.ts')).importAnyVolume, maxTimeoutMs));
 }
 
 function whoseOption(): Option {

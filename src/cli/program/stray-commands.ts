@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyClusterAction, longestMs } from './flags.ts';
+import { lazyClusterAction, maxTimeoutMs } from './flags.ts';
 
 /** `muster stray …`: instances and volumes that exist on a host, but that the cluster does not know there. */
 export function addStrayCommands(program: Command): void {
@@ -19,7 +19,7 @@ export function addStrayCommands(program: Command): void {
     )
     .option('--member <name>', 'only strays on this member, if several have a copy')
     .option('--all', 'all strays that have no instance in the cluster')
-    .action(lazyClusterAction(async () => (await load()).adoptStrays, longestMs));
+    .action(lazyClusterAction(async () => (await load()).adoptStrays, maxTimeoutMs));
   stray
     .command('discard <strays...>')
     .description('delete strays from their hosts, with their disks')

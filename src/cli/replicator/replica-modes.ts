@@ -2,21 +2,21 @@ import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import { instances, networkACLs, replicators, storageVolumes } from '../../api/generated/resources.ts';
-import { heirAnnotation } from '../../api/link/failover.ts';
+import { failoverTargetAnnotation } from '../../api/link/failover.ts';
 import {
-  evaluatePromotion,
+  findPromotionProblem,
   readReplicaState,
   replicaClusterAnnotation,
   replicaModeLabel,
   replicatedAtAnnotation,
-  type OtherNamespace,
+  type RemoteNamespace,
   type ReplicaMode,
 } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
-import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
+import { deletePartlyFetchedSnapshots } from '../../runtime/delete-partly-fetched-snapshots.ts';
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -52,7 +52,7 @@ export async function promoteReplica(
   const { mode, cluster } = await readState(connection, name);
   if (typeof heir === 'string') await requireLink(connection, heir);
   // Clear any earlier failover target, which may be the cluster that was lost.
-  const annotations = { [heirAnnotation]: typeof heir === 'string' ? heir : null };
+  const annotations = { [failoverTargetAnnotation]: typeof heir === 'string' ? heir : null };
   const heirWords =
     typeof heir === 'string'
       ? `Its failover target (heir) is cluster ${heir}.`
@@ -80,7 +80,7 @@ export async function promoteReplica(
 
 async function takeStock(connection: ClusterConnection, namespace: string): Promise<void> {
   const { clusterApi, signal } = connection;
-  await dropUnfinishedFetches(clusterApi, namespace, signal);
+  await deletePartlyFetchedSnapshots(clusterApi, namespace, signal);
   for (const { metadata, spec } of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const at = metadata.annotations?.[replicatedAtAnnotation];
     if (spec.hold !== undefined)
@@ -98,14 +98,14 @@ async function takeStock(connection: ClusterConnection, namespace: string): Prom
 async function checkOther(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: string,
-  { link, ...roles }: Pick<OtherNamespace, 'isStandbyHere' | 'isTarget'> & { readonly link: string },
+  { link, ...roles }: Pick<RemoteNamespace, 'isStandbyHere' | 'isTarget'> & { readonly link: string },
 ): Promise<void> {
   const other = createClusterApi({ ...linkEndpoint(endpoint, link), fieldValidation: 'Strict' });
   try {
     const state = readReplicaState(await other.get(namespaces, { name }, signal));
     const theirs = await listDisks(other, name, signal);
     const ours = await listDisks(clusterApi, name, signal);
-    const problem = evaluatePromotion({ ...state, ...roles, theirs, ours });
+    const problem = findPromotionProblem({ ...state, ...roles, theirs, ours });
     if (problem !== undefined) throw new UsageError(`in cluster ${link} ${problem}, or pass --force`);
   } catch (error) {
     if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;

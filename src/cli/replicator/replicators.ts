@@ -10,7 +10,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
-import { noteContinuing } from '../shared/interrupt-note.ts';
+import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
@@ -19,7 +19,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchConfig, patchSpec, readSetting } from '../../lxd/translate-config.ts';
-import { knownOf, valueAt } from '../../base/json-object.ts';
+import { omitUndefined, valueAt } from '../../base/json-object.ts';
 import { replicatorForm, replicatorRules } from '../../lxd/forms/cluster-forms.ts';
 
 function describeLag(copiedAt: string | undefined): string | undefined {
@@ -104,7 +104,7 @@ export async function createReplicator(
   words: readonly string[],
   { description, input }: InputFlags & { readonly description?: string },
 ): Promise<void> {
-  const patch = { ...patchConfig(replicatorRules, readKeyValues(words)), ...knownOf({ description }) };
+  const patch = { ...patchConfig(replicatorRules, readKeyValues(words)), ...omitUndefined({ description }) };
   const given = await readInput(connection, replicators, {
     input,
     form: replicatorForm,
@@ -165,7 +165,7 @@ export async function runReplicator(
   const request = new Date(systemClock.now()).toISOString();
   const asked = await change(connection, name, { run: { request, restore } });
   if (wait === false) return;
-  using _ = noteContinuing('the run', `muster replicator delete ${name} -n ${connection.namespace}`);
+  using _ = noteWorkContinuesOnInterrupt('the run', `muster replicator delete ${name} -n ${connection.namespace}`);
   const { status } = await waitUntil(
     connection,
     replicators,

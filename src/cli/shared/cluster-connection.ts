@@ -5,7 +5,7 @@ import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { readKubeconfigAccess, type KubeconfigAccess } from '../../membership/client/read-kubeconfig.ts';
 import { linkEndpoint } from '../../runtime/link-connection.ts';
-import { linkVariable } from './link-variable.ts';
+import { clusterLinkEnvVar } from './cluster-link-env-var.ts';
 import { findKubeconfigFiles } from './kubeconfig-files.ts';
 import { warningPrinter } from './warning-printer.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -38,7 +38,7 @@ export async function withCluster<T>(
   // Started after the credential plugin, which has its own deadline.
   const signal = AbortSignal.timeout(limitMs);
   const own = await chooseEndpoint(endpoints, systemClock, signal);
-  const link = process.env[linkVariable] ?? '';
+  const link = process.env[clusterLinkEnvVar] ?? '';
   const endpoint = link === '' ? own : linkEndpoint(own, link);
   const clusterApi = createClusterApi({
     ...endpoint,
@@ -57,7 +57,7 @@ const pluginSources = new Map<string, CredentialSource>();
 
 /** Reads the kubeconfig and fetches its credentials once, so that a failing plugin is not reported as an unreachable member. */
 export async function signIn(files: readonly string[], context?: string): Promise<KubeconfigAccess> {
-  const { endpoints, namespace, plugin } = readAccess(files, context);
+  const { endpoints, namespace, plugin } = loadKubeconfigAccess(files, context);
   const [first, ...others] = endpoints;
   if (plugin === undefined) {
     await first.credentialSource?.get();
@@ -72,7 +72,7 @@ export async function signIn(files: readonly string[], context?: string): Promis
   return { endpoints: [withSource(first), ...others.map(withSource)], namespace };
 }
 
-export function readAccess(files: readonly string[], context?: string): KubeconfigAccess {
+export function loadKubeconfigAccess(files: readonly string[], context?: string): KubeconfigAccess {
   try {
     return readKubeconfigAccess(files, context);
   } catch (error) {

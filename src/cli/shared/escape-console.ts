@@ -1,5 +1,5 @@
 import { format } from 'node:util';
-import { plainLines } from '../../base/plain-line.ts';
+import { sanitizeLines } from '../../base/sanitize-line.ts';
 
 /** Commands print messages that quote tenants and guests. No such text may move the cursor or change the terminal's state. */
 export function escapeConsole(output: Pick<Console, 'error' | 'log'>): void {
@@ -20,5 +20,5 @@ export function printValue(
 }
 
 function escapeLines(text: string): string {
-  return text.split('\t').map(plainLines).join('\t');
+  return text.split('\t').map(sanitizeLines).join('\t');
 }

@@ -4,7 +4,7 @@ import type { RequestOptions } from 'node:https';
 import { isatty } from 'node:tty';
 import { KubeConfig } from '@kubernetes/client-node';
 import type { Clock } from '../../base/clock.ts';
-import { asObject, knownOf, parseJson } from '../../base/json-object.ts';
+import { asObject, omitUndefined, parseJson } from '../../base/json-object.ts';
 import type { ExecPlugin } from '../../membership/client/kubeconfig-user.ts';
 import type { KubeconfigPlugin } from '../../membership/client/read-kubeconfig.ts';
 import type { Credentials, CredentialSource } from '../../runtime/api-connection.ts';
@@ -72,7 +72,7 @@ function createExecAuthenticator(
     await kubeConfig.applyToHTTPSOptions(options);
     const asText = (pem: unknown): string | undefined => (typeof pem === 'string' ? pem : undefined);
     const token = headers['Authorization']?.replace(/^Bearer /, '');
-    return knownOf({ token, certPem: asText(options.cert), keyPem: asText(options.key) });
+    return omitUndefined({ token, certPem: asText(options.cert), keyPem: asText(options.key) });
   };
 }
 

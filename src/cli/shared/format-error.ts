@@ -1,7 +1,7 @@
 import { isApiError, type Status, type StatusCause } from '../../api/api-error.ts';
 import * as resources from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { plainLines } from '../../base/plain-line.ts';
+import { sanitizeLines } from '../../base/sanitize-line.ts';
 
 const addressRule = 'write tcp:ADDRESS:PORT, udp:ADDRESS:PORT or unix:PATH, as in tcp:0.0.0.0:80';
 /** The API's messages for an invalid name, each with a plain rule. Strictest first: a name that fits it fits the others. */
@@ -16,7 +16,7 @@ export function formatError(error: unknown): string {
   const text = describeError(error).replace(/\bE[A-Z]+: ([a-z /-]+), [a-z]+ '([^']*)'$/, '$2: $1');
   const status = findStatus(error);
   const plain = status && describeRefusal(status);
-  return plainLines(plain === undefined ? text : text.replace(status?.message ?? '', () => plain));
+  return sanitizeLines(plain === undefined ? text : text.replace(status?.message ?? '', () => plain));
 }
 
 function findStatus(error: unknown): Status | undefined {

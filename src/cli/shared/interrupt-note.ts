@@ -9,6 +9,6 @@ export function noteOnInterrupt(note: string): Disposable {
 }
 
 /** For work that the cluster does, and that Ctrl-C therefore does not stop. */
-export function noteContinuing(work: string, cancelCommand: string): Disposable {
+export function noteWorkContinuesOnInterrupt(work: string, cancelCommand: string): Disposable {
   return noteOnInterrupt(`${work} continues in the cluster; to cancel it, run: ${cancelCommand}`);
 }

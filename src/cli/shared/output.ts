@@ -1,8 +1,8 @@
 import type { KubernetesObject } from '../../api/meta.ts';
-import { withoutOwners } from '../../api/without-owners.ts';
+import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import { formatYaml } from './yaml.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { plainLine, plainLines } from '../../base/plain-line.ts';
+import { sanitizeLine, sanitizeLines } from '../../base/sanitize-line.ts';
 
 export type OutputForm = 'csv' | 'json' | 'name' | 'table' | 'wide' | 'yaml';
 
@@ -26,7 +26,7 @@ export function formatObject<T extends KubernetesObject>(
   form: OutputForm,
 ): string {
   if (form !== 'json' && form !== 'yaml') return formatObjects([object], columns, form);
-  return formatWhole(withoutOwners(object), form);
+  return formatJsonOrYaml(withoutManagedFields(object), form);
 }
 
 /** Formats a list in the requested output format. */
@@ -40,7 +40,7 @@ export function formatObjects<T extends KubernetesObject>(
   switch (form) {
     case 'json':
     case 'yaml':
-      return formatWhole({ apiVersion: 'v1', kind: 'List', items: objects.map(withoutOwners) }, form);
+      return formatJsonOrYaml({ apiVersion: 'v1', kind: 'List', items: objects.map(withoutManagedFields) }, form);
     case 'name':
       return objects.map((object) => `${nameOf(object)}\n`).join('');
     case 'csv':
@@ -54,8 +54,8 @@ export function formatObjects<T extends KubernetesObject>(
   }
 }
 
-export function formatWhole(content: object, form: 'json' | 'yaml'): string {
-  return form === 'json' ? plainLines(`${JSON.stringify(content, undefined, 2)}\n`) : formatYaml(content);
+export function formatJsonOrYaml(content: object, form: 'json' | 'yaml'): string {
+  return form === 'json' ? sanitizeLines(`${JSON.stringify(content, undefined, 2)}\n`) : formatYaml(content);
 }
 
 /** The form that kubectl prints and accepts: `instance.muster.dev/web`. */
@@ -72,6 +72,6 @@ export function formatCsv(rows: readonly (readonly string[])[]): string {
 
 function formatCell(text: string): string {
   const guard = formulaStart.test(text) && !harmless.test(text) ? "'" : '';
-  const cell = guard + text.replace(unsafe, plainLine);
+  const cell = guard + text.replace(unsafe, sanitizeLine);
   return /[",\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

@@ -1,4 +1,4 @@
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 
 /** Shows progress: as one redrawn line on a terminal, and otherwise as one line per change. */
 export interface ProgressLine extends Disposable {
@@ -30,9 +30,9 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
   };
   return {
     show(text) {
-      const message = plainLine(text);
+      const message = sanitizeLine(text);
       if (message === shown) return;
-      const isSameWork = hasBytes(message) && hasBytes(shown);
+      const isSameWork = mentionsByteCount(message) && mentionsByteCount(shown);
       if (output.isTTY !== true && isSameWork && performance.now() - shownMs < quietLogMs) return;
       shown = message;
       shownMs = performance.now();
@@ -67,14 +67,14 @@ export function isWorthShowing(stoodMs: number): boolean {
 }
 
 /** Such a message changes all the time, so a log gets it at intervals. */
-export function hasBytes(message: string): boolean {
+export function mentionsByteCount(message: string): boolean {
   return /\dB of |iB of /.test(message);
 }
 
 /** The figures of a copy are at the end of its message, and matter more than the bar. */
 function fitLine(message: string, width: number): string {
   const line = `${drawBar(message)}${message}`;
-  if (line.length <= width || !hasBytes(message)) return line.slice(0, width);
+  if (line.length <= width || !mentionsByteCount(message)) return line.slice(0, width);
   return message.length <= width ? message : `…${message.slice(1 - width)}`;
 }
 

@@ -8,7 +8,7 @@ import {
   type OperationRequest,
   usesBackupRestore,
   restoresVolumes,
-  nameTarget,
+  targetNameOf,
 } from '../../api/operation.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -19,7 +19,7 @@ import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { noteOnInterrupt } from './interrupt-note.ts';
-import { isWorthShowing, openProgressLine, hasBytes } from './progress-line.ts';
+import { isWorthShowing, openProgressLine, mentionsByteCount } from './progress-line.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
@@ -60,7 +60,7 @@ export async function followOperation(
   created: Operation,
   { wait }: WaitFlags,
 ): Promise<string> {
-  const of = { ...created.spec.of, name: nameTarget(created.spec) };
+  const of = { ...created.spec.of, name: targetNameOf(created.spec) };
   const isCopy = createsResult(created);
   // A copy is followed even with --no-wait, because the next commands may use it.
   if (wait === false && !isCopy) return '';
@@ -78,7 +78,7 @@ export async function followOperation(
     if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
     const stoodMs = performance.now() - last.sinceMs;
     if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
-    if (progress !== '' && (isWorthShowing(stoodMs) || hasBytes(progress)))
+    if (progress !== '' && (isWorthShowing(stoodMs) || mentionsByteCount(progress)))
       line.show(`${of.name}: ${progress}`);
     return undefined;
   };

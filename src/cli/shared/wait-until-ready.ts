@@ -1,4 +1,4 @@
-import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
+import { findCondition, isTrue, type ObjectWithConditions } from '../../api/conditions.ts';
 import type { Resource } from '../../api/resource.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
@@ -11,7 +11,7 @@ import { isWorthShowing, openProgressLine } from './progress-line.ts';
 const quietMs = 300;
 
 /** Waits until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */
-export function waitUntilReady<T extends Conditioned>(
+export function waitUntilReady<T extends ObjectWithConditions>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   object: T,
@@ -21,7 +21,7 @@ export function waitUntilReady<T extends Conditioned>(
 }
 
 /** Like `waitUntilReady`, for a new object, which is kept on failure. `wayOut` is the command that deletes it. */
-export async function waitUntilCreated<T extends Conditioned>(
+export async function waitUntilCreated<T extends ObjectWithConditions>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   created: T,
@@ -40,7 +40,7 @@ export async function waitUntilCreated<T extends Conditioned>(
 }
 
 /** Waits until `isDone`, whether or not the object is ready. */
-export async function waitUntil<T extends Conditioned>(
+export async function waitUntil<T extends ObjectWithConditions>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
   { metadata, status: before }: T,
@@ -66,11 +66,11 @@ export async function waitUntil<T extends Conditioned>(
 }
 
 /** Ignores a condition from an earlier generation, because the change may be what fixes it. */
-function isStalled({ metadata: { generation }, status }: Conditioned): boolean {
+function isStalled({ metadata: { generation }, status }: ObjectWithConditions): boolean {
   const said = findCondition(status, 'Stalled');
   return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;
 }
 
-function explainUnready({ status }: Conditioned): string {
+function explainUnready({ status }: ObjectWithConditions): string {
   return findCondition(status, 'Ready')?.message ?? 'its member has not processed it yet';
 }

@@ -1,5 +1,5 @@
-import { restatesRequest, type WarnedRequest } from '../../api/warnings.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { isRedundantWarning, type WarnedRequest } from '../../api/warnings.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 
 /** Maps the last word of a command to the effects that it explicitly requests. The texts are those of `src/plan/effects/`. */
 const requestedEffects = new Map([
@@ -26,14 +26,14 @@ export class WarningPrinter {
   }
 
   readonly print = (text: string, request: WarnedRequest): void => {
-    const isRequested = restatesRequest(text, request) || requestedEffects.get(this.command)?.test(text);
+    const isRequested = isRedundantWarning(text, request) || requestedEffects.get(this.command)?.test(text);
     // If the user asked for the erasure, print only the part of the Warning that explains how to undo it.
     const [, subject, undo] =
       /^([^:]+): .*; ("muster trash restore" can undo .*|it cannot be undone .*)$/.exec(text) ?? [];
     const line = isRequested === true ? undo && `Note: ${subject ?? ''}: ${undo}` : `Warning: ${text}`;
     if (line === undefined || this.#printed.has(text)) return;
     this.#printed.add(text);
-    this.#write(plainLine(line));
+    this.#write(sanitizeLine(line));
   };
 }
 

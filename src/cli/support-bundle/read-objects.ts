@@ -12,10 +12,10 @@ import type { Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { eventSchema, keepAllowed, metadataSchema, type Schema, type Tally } from './keep-allowed.ts';
+import { eventSchema, keepAllowlistedValues, metadataSchema, type Schema, type ExaminedStrings } from './keep-allowlisted-values.ts';
 
 /** The content of a bundle, before it is scrubbed. */
-export interface Gathered extends Tally {
+export interface RawBundleContent extends ExaminedStrings {
   /** By file name: a string, or a value to write as JSON. */
   readonly files: Map<string, unknown>;
   readonly problems: string[];
@@ -29,7 +29,7 @@ const leftOut = new Set(['sessions']);
 /** Adds one member's view of the cluster. Read errors are noted, and do not stop the other reads. */
 export async function readObjects(
   { clusterApi, endpoint, signal }: ClusterConnection,
-  gathered: Gathered,
+  gathered: RawBundleContent,
 ): Promise<void> {
   const note = (what: string) => (error: unknown) =>
     void gathered.problems.push(`${what}: ${describeError(error)}`);
@@ -43,14 +43,14 @@ export async function readObjects(
   for (const { resource, schema } of definitions
     .map(describeKind)
     .filter((one) => !leftOut.has(one.resource.plural))) {
-    const objects = (await list(resource)).map((object) => keepAllowed(object, schema, gathered));
+    const objects = (await list(resource)).map((object) => keepAllowlistedValues(object, schema, gathered));
     if (objects.length > 0) gathered.files.set(`objects/${resource.plural}.json`, objects);
   }
   // An Event's other fields are written by Muster, so they must not be treated as secrets.
   gathered.files.set(
     'events.json',
     (await list(events)).map((event) =>
-      keepAllowed(event, eventSchema, { kept: gathered.kept, withheld: [] }),
+      keepAllowlistedValues(event, eventSchema, { kept: gathered.kept, withheld: [] }),
     ),
   );
   // These values are read only so that they can be scrubbed from messages.

@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../base/json-object.ts';
-import type { Tally } from './keep-allowed.ts';
+import type { ExaminedStrings } from './keep-allowlisted-values.ts';
 
 export type Scrub = (text: string) => string;
 
@@ -21,7 +21,7 @@ const shapes: readonly (readonly [RegExp, string])[] = [
  * Returns a scrubber for free text, where no allowlist applies. It removes anything that looks like a key, and every word of
  * a withheld value, unless that word is shown elsewhere anyway.
  */
-export function createScrub({ kept, withheld }: Tally): Scrub {
+export function createScrub({ kept, withheld }: ExaminedStrings): Scrub {
   const wordsOf = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(word) ?? []));
   const secret = wordsOf(withheld);
   const shown = wordsOf(kept);

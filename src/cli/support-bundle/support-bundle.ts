@@ -13,7 +13,7 @@ import { packTexts } from '../../base/tar/plain-files.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatFindings } from '../doctor/finding.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { readObjects, type Gathered } from './read-objects.ts';
+import { readObjects, type RawBundleContent } from './read-objects.ts';
 import { createScrub, formatScrubbed, scrubLog } from './scrub.ts';
 import { listFindings } from '../doctor/doctor.ts';
 
@@ -29,7 +29,7 @@ export async function writeSupportBundle(
 ): Promise<void> {
   const nowMs = systemClock.now();
   const file = given ?? `muster-support-${formatTimestamp(nowMs).replaceAll(/[-:]/g, '')}.tar`;
-  const gathered: Gathered = { files: new Map(), problems: [], kept: [hostname()], withheld: [] };
+  const gathered: RawBundleContent = { files: new Map(), problems: [], kept: [hostname()], withheld: [] };
   const { files, problems } = gathered;
   const note = (what: string) => (error: unknown) => void problems.push(`${what}: ${describeError(error)}`);
   const [findings, log] = await Promise.all([

@@ -9,7 +9,7 @@ import { isCrossSite } from '../../base/net/is-cross-site.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readText } from '../../runtime/request.ts';
 import type { MemberFailover } from './member-failover.ts';
-import { passRequest, withMember, type BrowserRequest } from './pass-request.ts';
+import { proxyBrowserRequest, withMemberFailover, type BrowserRequest } from './proxy-browser-request.ts';
 
 export interface ForwarderDeps {
   readonly ways: MemberFailover;
@@ -117,11 +117,11 @@ export class Forwarder {
       return;
     }
     if (path === '/') return void response.writeHead(302, { location: webPaths.page }).end();
-    if (isPage(request, path)) return passRequest(asked, ways);
+    if (isPage(request, path)) return proxyBrowserRequest(asked, ways);
     if (!this.#login.isOf(request)) throw apiError('Unauthorized', 'Unauthorized');
     if (path === webPaths.codes)
       throw apiError('Forbidden', 'a link would outlive this command: create one with "muster ui --link"');
-    return passRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
+    return proxyBrowserRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
   }
 
   async #serveSession({ request, response }: BrowserRequest): Promise<SessionState> {
@@ -132,7 +132,7 @@ export class Forwarder {
     }
     const code = request.method === 'POST' ? await readCode(request) : undefined;
     // Contact the member before using up the one-time sign-in code, so that the code stays valid if no member answers.
-    const { user, ...state } = await askState(this.#deps.ways);
+    const { user, ...state } = await fetchSessionState(this.#deps.ways);
     const cookie = code === undefined ? undefined : this.#login.spend(code);
     const isIn = cookie !== undefined || this.#login.isOf(request);
     if (cookie !== undefined) response.setHeader('set-cookie', cookie);
@@ -145,8 +145,8 @@ export class Forwarder {
   }
 }
 
-export function askState(ways: MemberFailover): Promise<SessionState> {
-  return withMember(
+export function fetchSessionState(ways: MemberFailover): Promise<SessionState> {
+  return withMemberFailover(
     ways,
     () => true,
     async ({ connection, left }) => {

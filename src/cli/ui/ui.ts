@@ -8,12 +8,12 @@ import { defaultNamespace } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { readText } from '../../runtime/request.ts';
-import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-error.ts';
 import { signIn, withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
-import { linkVariable } from '../shared/link-variable.ts';
+import { clusterLinkEnvVar } from '../shared/cluster-link-env-var.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { askState, Forwarder } from './forwarder.ts';
+import { fetchSessionState, Forwarder } from './forwarder.ts';
 import { listenOnLoopback } from './listen-on-loopback.ts';
 import { MemberFailover } from './member-failover.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -34,7 +34,7 @@ const established = '01'; // a closed socket is listed as root's
 const attemptCount = 3; // the tables are read in pieces, and can skip lines when other connections close meanwhile
 
 export async function openUi(flags: UiFlags): Promise<void> {
-  if ((process.env[linkVariable] ?? '') !== '')
+  if ((process.env[clusterLinkEnvVar] ?? '') !== '')
     throw new UsageError(
       'the web page of a linked cluster is not available through the link: use a kubeconfig of that cluster',
     );
@@ -52,7 +52,7 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   const ways = new MemberFailover(endpoints, systemClock, over.signal);
   if (!(await ways.look()))
     throw new UsageError(`no member answers at ${endpoints.map(({ server }) => server).join(', ')}`);
-  const { user } = await askState(ways);
+  const { user } = await fetchSessionState(ways);
   if (user === undefined) throw new UsageError('the cluster rejected the credentials in this kubeconfig');
   const loopback = undo.use(await listenOnLoopback(Number(port)));
   const reportLink = (link: string): void =>
@@ -92,12 +92,12 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   using connection = openApiConnection(endpoint);
   const answer = await connection
     .send({ method: 'POST', path: webPaths.codes, headers: {}, body: '' }, signal)
-    .catch((error: unknown) => Promise.reject(unreachable(doing, error)));
+    .catch((error: unknown) => Promise.reject(unreachableError(doing, error)));
   const { socket } = answer;
   assert(socket instanceof TLSSocket);
   const { fingerprint256 } = socket.getPeerCertificate();
   const text = await readText(answer, 65_536);
-  if (answer.statusCode !== 200) throw refusalFrom(answer.statusCode ?? 0, text, doing);
+  if (answer.statusCode !== 200) throw apiErrorFromResponse(answer.statusCode ?? 0, text, doing);
   const { code } = JSON.parse(text) as SignInCode; // the response of a member
   console.error('This link signs a browser in as you. It works once, within five minutes.');
   console.error(

@@ -1,9 +1,9 @@
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { SizeFlags } from '../program/flags.ts';
-import { namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
+import { hasLinkPrefix, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { getVolume, nameVolume, requireCreated, requirePlace, type TargetFlags } from './volume-access.ts';
+import { getVolume, buildUniquelyNamedVolume, requireVolumeDisk, requirePoolAndMember, type TargetFlags } from './volume-access.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { runOperation } from '../shared/run-operation.ts';
 
@@ -14,9 +14,9 @@ export async function copyVolume(
   target: string,
   flags: SizeFlags & TargetFlags & TransferFlags & { readonly destinationTarget?: string },
 ): Promise<void> {
-  if (namesLink(source, target) && flags.size === false)
+  if (hasLinkPrefix(source, target) && flags.size === false)
     throw new UsageError('--no-size is supported only within a cluster');
-  if (namesLink(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
+  if (hasLinkPrefix(source, target)) return transferVolume(connection, 'Copy', [source, target], flags);
   if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
   await copyBeside(connection, source, target, flags);
 }
@@ -30,13 +30,13 @@ async function copyBeside(
   const { fromPool, fromVolume, snapshot, pool, name } = parseWords(source, target);
   const volume = await getVolume(connection, fromPool, fromVolume, flags);
   const member = flags.destinationTarget ?? volume.status?.member;
-  await requirePlace(connection, pool, member);
-  if (snapshot.length === 0) requireCreated(volume);
+  await requirePoolAndMember(connection, pool, member);
+  if (snapshot.length === 0) requireVolumeDisk(volume);
   const taken = snapshot.length === 0 ? undefined : await getSnapshot(connection, volume, snapshot.join('/'));
   const { contentType } = volume.spec;
   const size = flags.size === false ? undefined : volume.spec.size;
   // Do not name a member by default: the copy is placed with its snapshot anyway, and a Restriction may forbid naming one.
-  const copy = await nameVolume(
+  const copy = await buildUniquelyNamedVolume(
     connection,
     name,
     { pool, member: flags.destinationTarget, contentType, size },

@@ -4,10 +4,10 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireNamespace } from '../instance/shared/require-existing.ts';
-import { runTransfer, namesLink, transferVolume, type TransferFlags } from '../instance/transfer.ts';
+import { runTransfer, hasLinkPrefix, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
-import { getVolume, requireCreated, requirePlace } from './volume-access.ts';
+import { getVolume, requireVolumeDisk, requirePoolAndMember } from './volume-access.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 
 /**
@@ -22,14 +22,14 @@ export async function moveVolume(
 ): Promise<void> {
   const { destinationTarget: member, targetProject: targetNamespace = connection.namespace } = flags;
   const isSameNamespace = targetNamespace === connection.namespace;
-  if (namesLink(source, target) && !isSameNamespace)
+  if (hasLinkPrefix(source, target) && !isSameNamespace)
     throw new UsageError('--target-project cannot be used with a linked cluster');
-  if (namesLink(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
+  if (hasLinkPrefix(source, target)) return transferVolume(connection, 'Move', [source, target], flags);
   const [fromPool, fromName] = parseWord(source);
   const [pool, name] = parseWord(target);
   const volume = await getVolume(connection, fromPool, fromName, flags);
-  requireCreated(volume);
-  await requirePlace(connection, pool, member);
+  requireVolumeDisk(volume);
+  await requirePoolAndMember(connection, pool, member);
   if (isSameNamespace && name === fromName) {
     if (pool !== fromPool)
       throw new UsageError(

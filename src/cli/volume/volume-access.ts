@@ -22,12 +22,12 @@ export async function makeVolume(
   spec: StorageVolume['spec'],
   metadata: Pick<ObjectMeta, 'annotations' | 'labels'> = {},
 ): Promise<StorageVolume> {
-  const volume = await nameVolume(connection, name, spec);
+  const volume = await buildUniquelyNamedVolume(connection, name, spec);
   return connection.clusterApi.create(storageVolumes, patchSpec(volume, { metadata }), connection.signal);
 }
 
 /** Builds a new volume. If another member or pool already has a volume of this name, the object gets a different name. */
-export async function nameVolume(
+export async function buildUniquelyNamedVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
   spec: StorageVolume['spec'],
@@ -89,12 +89,12 @@ export async function getVolumeFor(
 }
 
 /** Throws for a volume without a disk, whose snapshot would stay pending and be taken later. One being created is waited for. */
-export function requireCreated(volume: StorageVolume): void {
+export function requireVolumeDisk(volume: StorageVolume): void {
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw new UsageError(problem);
 }
 
-export function requirePlace(
+export function requirePoolAndMember(
   connection: ClusterConnection,
   pool: string,
   member: string | undefined,

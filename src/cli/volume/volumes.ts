@@ -18,8 +18,8 @@ import {
   getVolume,
   getVolumeFor,
   makeVolume,
-  requireCreated,
-  requirePlace,
+  requireVolumeDisk,
+  requirePoolAndMember,
   waitForVolume,
   type TargetFlags,
 } from './volume-access.ts';
@@ -27,13 +27,13 @@ import { waitUntilReady } from '../shared/wait-until-ready.ts';
 import { removeSnapshot } from '../instance/snapshots.ts';
 import { volumeRules } from '../../lxd/volume-settings.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { runOperation } from '../shared/run-operation.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { patchConfig, patchSpec } from '../../lxd/translate-config.ts';
 import { volumeForm } from '../../lxd/forms/storage-forms.ts';
-import { knownOf } from '../../base/json-object.ts';
+import { omitUndefined } from '../../base/json-object.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
@@ -106,7 +106,7 @@ export async function printVolume(
     'Used by': (await listUsers(connection, volume)).join(', ') || 'none',
     Schedule: spec.snapshots?.schedule,
     Description: spec.description,
-  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`));
+  }).map(([title, value]) => (value === undefined ? '' : `${title}: ${sanitizeLine(value)}\n`));
   process.stdout.write(lines.join('') + describeSnapshots(await listSnapshots(connection, volume)));
 }
 
@@ -119,8 +119,8 @@ export async function createVolume(
 ): Promise<void> {
   const patch = patchConfig(volumeRules, readKeyValues(words));
   const given = await readInput(connection, storageVolumes, { input, form: volumeForm, stored: { pool } });
-  await requirePlace(connection, pool, target);
-  const wanted = patchSpec(given.spec, { ...patch, ...knownOf({ pool, contentType: type, member: target }) });
+  await requirePoolAndMember(connection, pool, target);
+  const wanted = patchSpec(given.spec, { ...patch, ...omitUndefined({ pool, contentType: type, member: target }) });
   const spec = { ...(wanted.contentType === 'block' && { size: '10GiB' }), ...wanted };
   const created = await given.write(() => makeVolume(connection, name, spec, given.metadata));
   if (target !== undefined) await waitForVolume(connection, created);
@@ -286,7 +286,7 @@ export async function snapshotVolume(
   { expiry, target }: TargetFlags & { readonly expiry?: string },
 ): Promise<void> {
   const found = await getVolume(connection, pool, volume, { target });
-  requireCreated(found);
+  requireVolumeDisk(found);
   const { metadata } = found;
   const snapshot = given ?? chooseName(await listSnapshots(connection, found));
   const name = nameVolumeSnapshot(metadata.name, snapshot);

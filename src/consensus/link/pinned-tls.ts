@@ -13,7 +13,7 @@ export const raftProtocol = 'muster-raft/1';
 export const peerProtocol = 'muster-peer/1';
 
 /** Returns the SHA-256 of the public key that the peer proved to hold, or undefined if it presented no certificate. */
-export function presentedKey(socket: TLSSocket): string | undefined {
+export function peerKeySha256(socket: TLSSocket): string | undefined {
   try {
     const certificate = readPeerCertificate(socket);
     return certificate === undefined ? undefined : publicKeySha256(certificate);
@@ -30,7 +30,7 @@ export function publicKeySha256(certificate: X509Certificate | string): string {
 
 /**
  * TLS options for both ends of a connection between members. Chain and dates are not checked, because
- * trust is by key: the caller compares `presentedKey` before it lets a byte through. TLS 1.3 makes both
+ * trust is by key: the caller compares `peerKeySha256` before it lets a byte through. TLS 1.3 makes both
  * sides prove possession of their keys.
  */
 export const pinnedTlsOptions = { minVersion: 'TLSv1.3', rejectUnauthorized: false } as const;

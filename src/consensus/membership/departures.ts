@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
  * The members that have announced a stop and have not yet returned. This is the leader's soft state: a stopping member
  * announces itself again to the next leader.
  */
-export class Departures {
+export class AnnouncedShutdowns {
   readonly #clock: Pick<Clock, 'after'>;
   readonly #names = new Set<string>();
   readonly #waiting = new Map<string, (isDone: boolean) => void>();

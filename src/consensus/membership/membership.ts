@@ -1,4 +1,4 @@
-import type { Departures } from './departures.ts';
+import type { AnnouncedShutdowns } from './departures.ts';
 
 /** A member as the consensus layer sees it. Its key is its identity, and its address may change. */
 export interface Peer {
@@ -74,5 +74,5 @@ export interface Membership {
   /** Calls back after each change of nodes or roles through this member. Returns a function that unsubscribes. */
   subscribe(changed: () => void): () => void;
   /** The members that have announced a stop to this leader. Their roles are reassigned first. */
-  readonly departures: Departures;
+  readonly departures: AnnouncedShutdowns;
 }

@@ -34,7 +34,7 @@ export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logg
   let written = '';
   let firstId = directory.list()[0]?.id;
   const write = async (): Promise<void> => {
-    const peers = withFirst(directory.list(), ({ id }) => id === firstId);
+    const peers = movePeersToFront(directory.list(), ({ id }) => id === firstId);
     const text = JSON.stringify(peers);
     if (text === written) return;
     try {
@@ -62,6 +62,6 @@ export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logg
   };
 }
 
-export function withFirst(peers: readonly Peer[], isFirst: (peer: Peer) => boolean): readonly Peer[] {
+export function movePeersToFront(peers: readonly Peer[], isFirst: (peer: Peer) => boolean): readonly Peer[] {
   return [...peers.filter(isFirst), ...peers.filter((peer) => !isFirst(peer))];
 }

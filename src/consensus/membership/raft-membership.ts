@@ -5,7 +5,7 @@ import { isNotLeader, type DatabaseClient, type RaftNode } from '../engine/datab
 import { ConsensusError } from '../consensus-error.ts';
 import type { LeadershipManager } from '../store/leading/leadership-manager.ts';
 import type { WritableStore } from '../store/writable-store.ts';
-import type { Departures } from './departures.ts';
+import type { AnnouncedShutdowns } from './departures.ts';
 import type {
   DatabaseNode,
   DatabaseRole,
@@ -31,7 +31,7 @@ export interface RaftMembershipOptions {
   readonly store: WritableStore;
   readonly database: DatabaseClient;
   readonly keeper: LeadershipManager;
-  readonly departures: Departures;
+  readonly departures: AnnouncedShutdowns;
   readonly heardMs: () => ReadonlyMap<string, number>;
   readonly relays: ReadonlyMap<string, string>;
   readonly clock: Clock;
@@ -46,7 +46,7 @@ const transferLimitMs = 5_000;
  */
 export class RaftMembership implements Membership {
   readonly peers: PeerDirectory;
-  readonly departures: Departures;
+  readonly departures: AnnouncedShutdowns;
   readonly #options: RaftMembershipOptions;
   readonly #listeners = new Set<() => void>();
 

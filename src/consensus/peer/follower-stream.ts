@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { gaugeLoad } from '../../base/gauge-load.ts';
+import { createLoadBasedDelay } from '../../base/create-load-based-delay.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';
 import type { RevisionRecord } from '../store/state/history.ts';
 import type { CommittedRevision, StoreState } from '../store/state/store-state.ts';
@@ -61,7 +61,7 @@ async function streamToFollower(
   while (sent < state.revision && !connection.isClosed) sent = await sendHistory(connection, state, sent);
   if (connection.isClosed) return;
   connection.push(encodeFrame({ kind: 'push', topic: 'floor', compacted: state.compactedRevision }));
-  const findDelayMs = gaugeLoad(options.clock);
+  const findDelayMs = createLoadBasedDelay(options.clock);
   const unsubscribe = term.feed.subscribe({
     publish(batch, compacted) {
       if (connection.isClosed) unsubscribe();

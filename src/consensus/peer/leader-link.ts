@@ -17,7 +17,7 @@ import { encodeFrame, type Header } from './frame.ts';
 import type { Upstream } from './hub.ts';
 import type { PeerConnection, PeerTiming } from './peer-connection.ts';
 import { connectToPeer, createMemberContext, type PeerSessions } from './peer-tls.ts';
-import { RemoteTarget } from './remote-target.ts';
+import { RemoteCommitTarget } from './remote-commit-target.ts';
 import { createSessionIds } from './session-ids.ts';
 
 export interface LeaderLinkOptions extends SearchDeps {
@@ -332,7 +332,7 @@ export class LeaderLink {
     this.#successor = undefined;
     // This member may have been elected meanwhile. Its own sequencer takes precedence.
     if (this.#options.isLeading()) return 'ended';
-    const target = new RemoteTarget(connection, {
+    const target = new RemoteCommitTarget(connection, {
       term: answer['term'] as number,
       leader: answer['leader'] as string,
       settledRevision: answer['settledRevision'] as number,

@@ -1,9 +1,9 @@
 import { ConsensusError } from '../consensus-error.ts';
 import type { TargetHolder } from '../store/commit-target.ts';
-import { RemoteTarget } from './remote-target.ts';
+import { RemoteCommitTarget } from './remote-commit-target.ts';
 
 /** Handles a member's report on the leader. Resolves with false if the report is out of date. */
-export type TakeReport = (member: string, report: unknown) => Promise<boolean>;
+export type MemberReportHandler = (member: string, report: unknown) => Promise<boolean>;
 
 /**
  * Carries JSON reports from members to the leader, over the connections that carry their commits. Unlike a commit, a report is
@@ -12,7 +12,7 @@ export type TakeReport = (member: string, report: unknown) => Promise<boolean>;
 export class LeaderReports {
   readonly #targets: Pick<TargetHolder, 'current'>;
   readonly #memberName: string;
-  #take: TakeReport | undefined;
+  #take: MemberReportHandler | undefined;
 
   constructor(targets: Pick<TargetHolder, 'current'>, memberName: string) {
     this.#targets = targets;
@@ -22,13 +22,13 @@ export class LeaderReports {
   /** Rejects if there is no leader, or if the leader or a hub on the way is of a release that takes no reports. */
   send(report: object, signal: AbortSignal): Promise<boolean> {
     const target = this.#targets.current;
-    return target instanceof RemoteTarget
+    return target instanceof RemoteCommitTarget
       ? target.report(report, signal)
       : this.take(this.#memberName, report);
   }
 
   /** Sets the handler for as long as this member leads. */
-  serve(take: TakeReport): Disposable {
+  serve(take: MemberReportHandler): Disposable {
     this.#take = take;
     return {
       [Symbol.dispose]: () => {
@@ -37,7 +37,7 @@ export class LeaderReports {
     };
   }
 
-  readonly take: TakeReport = async (member, report) => {
+  readonly take: MemberReportHandler = async (member, report) => {
     if (this.#take === undefined)
       throw new ConsensusError('NotLeader', `taking a report of member ${member}`);
     return await this.#take(member, report);

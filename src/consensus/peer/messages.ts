@@ -8,7 +8,7 @@ type OperationParts = readonly [string] | readonly [string, number];
 type RevisionParts = readonly [number, string, readonly OperationParts[]];
 type EntryParts = readonly [string, number, number];
 
-export interface Encoded {
+export interface EncodedMessage {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly payload: Uint8Array;
 }
@@ -16,7 +16,7 @@ export interface Encoded {
 // The id comes from another member and is inlined in SQL, so it must be validated.
 const transactionIdForm = /^[\w.-]{1,64}$/;
 
-export function encodeRevisions(batch: readonly CommittedRevision[]): Encoded {
+export function encodeRevisions(batch: readonly CommittedRevision[]): EncodedMessage {
   const revisions = batch.map(({ revision, transactionId, operations }) => [
     revision,
     transactionId,
@@ -34,7 +34,7 @@ export function decodeRevisions(header: Header, payload: Uint8Array): readonly C
   }));
 }
 
-export function encodeEntries(entries: readonly StoredEntry[]): Encoded {
+export function encodeEntries(entries: readonly StoredEntry[]): EncodedMessage {
   const parts = entries.map(({ key, revision, value }) => [key, revision, value.byteLength]);
   return { fields: { entries: parts }, payload: Buffer.concat(entries.map(({ value }) => value)) };
 }
@@ -48,7 +48,7 @@ export function decodeEntries(header: Header, payload: Uint8Array): readonly Sto
   }));
 }
 
-export function encodeTransaction(transaction: Transaction, transactionId: string): Encoded {
+export function encodeTransaction(transaction: Transaction, transactionId: string): EncodedMessage {
   const { conditions, operations, term, isRemoval } = transaction;
   const fields = {
     transactionId,

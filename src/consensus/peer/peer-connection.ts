@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import { alignTimer } from '../../base/align-timer.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import { encodeFrame, FrameReader, type Frame, type Header } from './frame.ts';
-import { decodeFailure, encodeFailure, readCount, type Encoded } from './messages.ts';
+import { decodeFailure, encodeFailure, readCount, type EncodedMessage } from './messages.ts';
 
 export interface PeerHandlers {
   /** Handles a request from the peer. `signal` aborts when the peer cancels or the connection ends. */
@@ -86,7 +86,7 @@ export class PeerConnection {
    * Rejects with `NotLeader` or `Overloaded` if the request was not sent, with the peer's own error if the peer refused it,
    * and with `Unknown` if the response was lost.
    */
-  async request(encoded: Encoded, method: string, signal: AbortSignal): Promise<Frame> {
+  async request(encoded: EncodedMessage, method: string, signal: AbortSignal): Promise<Frame> {
     if (this.#closeReason !== undefined) throw notSent(this.#closeReason);
     if (signal.aborted) throw new ConsensusError('Timeout', `asking the leader to ${method}`);
     if (this.#pending.size >= requestsLimit || this.#stream.writableLength > unsentBytesLimit) {

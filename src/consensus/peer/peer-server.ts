@@ -4,9 +4,9 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
-import { pinnedTlsOptions, presentedKey, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
+import { pinnedTlsOptions, peerKeySha256, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
 import { AssignedRoles } from '../membership/assigned-roles.ts';
-import type { Departures } from '../membership/departures.ts';
+import type { AnnouncedShutdowns } from '../membership/departures.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { LeadingTerm } from '../store/leading/leading-term.ts';
@@ -15,7 +15,7 @@ import { DirectFollowers } from './direct-followers.ts';
 import { BatchFrames, startStream } from './follower-stream.ts';
 import type { Frame, Header } from './frame.ts';
 import { Hub, type Upstream } from './hub.ts';
-import type { TakeReport } from './leader-reports.ts';
+import type { MemberReportHandler } from './leader-reports.ts';
 import { decodeTransaction, readCount } from './messages.ts';
 import { PeerConnection, type PeerTiming } from './peer-connection.ts';
 import { createMemberContext } from './peer-tls.ts';
@@ -36,14 +36,14 @@ export interface PeerServerOptions {
   readonly lookForTerm: () => Promise<void>;
   /** Resolves when this member leads or follows a leader. Rejects after the limit. */
   readonly waitForTarget: (limitMs: number, signal: AbortSignal) => Promise<void>;
-  readonly takeReport: TakeReport;
+  readonly takeReport: MemberReportHandler;
   /** Returns this member's direct connection to the leader, through which it can relay for others. */
   readonly upstream: () => Upstream | undefined;
   /** The number of members without a replica that follow the leader directly. The others follow members with one. */
   readonly directSpares: number;
   readonly assignedRoles?: AssignedRoles;
   /** Notified when members announce a stop, and when they return. */
-  readonly departures: Departures;
+  readonly departures: AnnouncedShutdowns;
   /** Called when the followers or their disk levels change. */
   readonly onDiskLevels: () => void;
 }
@@ -141,7 +141,7 @@ class ServerOfPeers implements PeerServer {
     stream.once('close', cancel);
     stream.once('secure', () => {
       cancel();
-      const key = presentedKey(stream);
+      const key = peerKeySha256(stream);
       const peer = key === undefined ? undefined : peers.findByPublicKey(key);
       if (peer !== undefined) {
         this.#open(stream, peer);

@@ -2,7 +2,7 @@ import { connect, createSecureContext, type SecureContext, type TLSSocket } from
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { ConsensusError } from '../consensus-error.ts';
-import { pinnedTlsOptions, presentedKey, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
+import { pinnedTlsOptions, peerKeySha256, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
 import { splitAddress } from '../link/split-address.ts';
 import type { Peer } from '../membership/membership.ts';
 
@@ -73,7 +73,7 @@ async function shakeHands(
   socket.once('close', () => reject(new Error(`member ${peer.name} closed the connection`)));
   try {
     await promise;
-    const hasKey = socket.isSessionReused() || presentedKey(socket) === peer.publicKeySha256;
+    const hasKey = socket.isSessionReused() || peerKeySha256(socket) === peer.publicKeySha256;
     if (!hasKey || socket.alpnProtocol !== peerProtocol) {
       throw new Error(`${peer.address} did not show the key of member ${peer.name}`);
     }

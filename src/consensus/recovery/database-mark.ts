@@ -21,7 +21,7 @@ export async function isDatabaseLost(dataDir: string, directory: string, id: str
 }
 
 /** Must be called before the database is first started under this id. */
-export async function markDatabase(dataDir: string, directory: string, id: string): Promise<void> {
+export async function writeDatabaseMarker(dataDir: string, directory: string, id: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await writeText(join(directory, insideName), id);
   await writeText(join(dataDir, outsideName), id);

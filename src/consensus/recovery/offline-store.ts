@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { DatabaseClient, DatabaseConnection } from '../engine/database.ts';
 import { startEngine } from '../engine/engine.ts';
 import { LogTable, revisionOf } from '../store/leading/log-table.ts';
-import { takeOver } from '../store/leading/take-over.ts';
+import { startLeaderTerm } from '../store/leading/start-leader-term.ts';
 import { StoreState } from '../store/state/store-state.ts';
 import type { StoredEntry, WriteOperation } from '../store/store.ts';
 import { createTransactionIds } from '../store/transaction-ids.ts';
@@ -64,7 +64,7 @@ export async function withOfflineStore<T>(
     try {
       const database = await connectToLeader(engine.database, id, clock);
       const state = new StoreState(() => clock.monotonicMs());
-      const { term } = await takeOver(database, state, { clock, leaseMs: 0 });
+      const { term } = await startLeaderTerm(database, state, { clock, leaseMs: 0 });
       return await run(createStore(state, database, new LogTable({ term, database, clock }), clock));
     } finally {
       await engine.close();

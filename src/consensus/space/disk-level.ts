@@ -20,11 +20,11 @@ export interface DiskReport extends DiskMeasure {
 
 export const segmentBytes = 8 * mebibyte;
 // libraft preallocates up to three segments.
-export const segmentsBytes = 3 * segmentBytes;
+export const preallocatedSegmentsBytes = 3 * segmentBytes;
 // Covers the writes between two measurements, and the deletions that free space afterwards.
 const marginBytes = 40 * mebibyte;
 // Hysteresis: leaving a level takes this factor more free space than entering it, or every deletion would toggle the level.
-export const recovery = 1.25;
+export const hysteresisFactor = 1.25;
 
 const ranks: Record<DiskLevel, number> = { ok: 0, low: 1, full: 2 };
 
@@ -34,10 +34,10 @@ export function isWorse(one: DiskLevel, other: DiskLevel): boolean {
 
 export function evaluateDisk(measure: DiskMeasure, before: DiskLevel): DiskReport {
   const { freeBytes, snapshotBytes } = measure;
-  const fullBytes = segmentsBytes + snapshotBytes;
+  const fullBytes = preallocatedSegmentsBytes + snapshotBytes;
   const neededBytes = fullBytes + marginBytes + snapshotBytes;
   const isBelow = (level: DiskLevel, bytes: number): boolean =>
-    freeBytes < (isWorse(level, before) ? bytes : bytes * recovery);
+    freeBytes < (isWorse(level, before) ? bytes : bytes * hysteresisFactor);
   const level = isBelow('full', fullBytes) ? 'full' : isBelow('low', neededBytes) ? 'low' : 'ok';
   return { ...measure, level, neededBytes };
 }

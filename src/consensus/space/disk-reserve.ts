@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { type DiskReport, recovery, segmentBytes, segmentsBytes } from './disk-level.ts';
+import { type DiskReport, hysteresisFactor, segmentBytes, preallocatedSegmentsBytes } from './disk-level.ts';
 
 export interface DiskReserveOptions {
   /** Grows the reserve to this total size. */
@@ -50,8 +50,8 @@ export function planReserve(report: DiskReport): number {
   const { level, freeBytes, neededBytes, snapshotBytes, reserveBytes } = report;
   // Round to whole segments, so that the reserve is not resized every time the database grows.
   const inSegments = (bytes: number): number => Math.floor(bytes / segmentBytes) * segmentBytes;
-  const wantedBytes = inSegments(segmentsBytes + snapshotBytes) + segmentBytes;
-  const spareBytes = freeBytes - neededBytes * recovery;
+  const wantedBytes = inSegments(preallocatedSegmentsBytes + snapshotBytes) + segmentBytes;
+  const spareBytes = freeBytes - neededBytes * hysteresisFactor;
   if (level !== 'ok' || wantedBytes <= reserveBytes || spareBytes < 0) return reserveBytes;
   const possibleBytes = reserveBytes + inSegments(spareBytes);
   return Math.min(wantedBytes, possibleBytes);

@@ -5,7 +5,7 @@ import { DiskGauge } from './disk-gauge.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { measureDisk } from './measure-disk.ts';
 
-export interface OwnDiskOptions {
+export interface DatabaseDiskGaugeOptions {
   readonly databaseDir: string;
   /** The reserve file that is released when the disk is full. */
   readonly reserveFile: string;
@@ -17,7 +17,7 @@ export interface OwnDiskOptions {
 const reserveLimitMs = 10_000;
 
 /** Creates the gauge for the database's disk, which also maintains the reserve file. */
-export function gaugeOwnDisk(options: OwnDiskOptions): DiskGauge {
+export function createDatabaseDiskGauge(options: DatabaseDiskGaugeOptions): DiskGauge {
   const { databaseDir, reserveFile, helperPath, clock, logger } = options;
   const reserve = new DiskReserve({
     grow(bytes) {

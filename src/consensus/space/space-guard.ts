@@ -7,12 +7,12 @@ import type { StoredEntry, Transaction } from '../store/store.ts';
 import { evaluateAdmission, type Admission } from './admission.ts';
 import type { DiskGauge } from './disk-gauge.ts';
 import { describeDisk, isWorse, type DiskLevel } from './disk-level.ts';
-import { findOversized, type KeptPrefixes } from './space-rules.ts';
+import { findDisallowedWrite, type LowSpaceWritablePrefixes } from './space-rules.ts';
 
 export interface SpaceGuardOptions {
   readonly self: { readonly name: string };
   readonly gauge: Pick<DiskGauge, 'report' | 'subscribe'>;
-  readonly prefixes: KeptPrefixes;
+  readonly prefixes: LowSpaceWritablePrefixes;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Returns the monotonic time at which this member became the leader, or undefined if it does not lead. */
@@ -71,7 +71,7 @@ export class SpaceGuard {
   ): ConsensusError | undefined {
     const { level } = this;
     if (level === 'ok') return undefined;
-    const oversized = findOversized(transaction, level, read, this.#options.prefixes);
+    const oversized = findDisallowedWrite(transaction, level, read, this.#options.prefixes);
     return oversized && new ConsensusError('NoSpace', `writing ${oversized.key}: ${this.#describe()}`);
   }
 

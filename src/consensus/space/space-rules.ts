@@ -2,7 +2,7 @@ import type { StoredEntry, Transaction, WriteOperation } from '../store/store.ts
 import type { DiskLevel } from './disk-level.ts';
 
 /** Key prefixes that stay writable longer than others when disks fill. */
-export interface KeptPrefixes {
+export interface LowSpaceWritablePrefixes {
   /** Always writable, because the cluster needs them to recover. */
   readonly vital: readonly string[];
   /** Writable until the disks are full, because they report the problem. */
@@ -13,11 +13,11 @@ export interface KeptPrefixes {
 const smallGrowthBytes = 1_024;
 
 /** Returns the first operation that this disk level does not allow. */
-export function findOversized(
+export function findDisallowedWrite(
   { operations, isRemoval }: Transaction,
   level: DiskLevel,
   read: (key: string) => StoredEntry | undefined,
-  prefixes: KeptPrefixes,
+  prefixes: LowSpaceWritablePrefixes,
 ): WriteOperation | undefined {
   if (level === 'ok' || isRemoval === true) return undefined;
   const isKept = (key: string): boolean => {

@@ -1,10 +1,10 @@
 import { clusterLinks, storageVolumes } from '../../api/generated/resources.ts';
-import { findSilence, evaluateFailover } from '../../reconcilers/clusterlink/failover.ts';
+import { findUnreachableSince, evaluateFailover } from '../../reconcilers/clusterlink/failover.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import type { World } from '../views/world.ts';
-import { runFailover, type TakeOverTools } from './take-over.ts';
+import { runFailover, type RunFailoverDeps } from './take-over.ts';
 
 // Polled, because neither an unreachable cluster nor an aging replica causes an event.
 const recheckMs = 5_000;
@@ -14,7 +14,7 @@ const deadlineMs = 600_000;
 /** Takes over the standby namespaces of a linked cluster that has become unreachable, after fencing its hosts. */
 export function createFailoverController(
   { informers, indexes, references }: World,
-  tools: ControllerTools & TakeOverTools,
+  tools: ControllerTools & RunFailoverDeps,
 ): Controller {
   const { clock, clusterApi } = tools;
   // Timed on this leader's own clock, because the stored time may predate an outage of this whole cluster.
@@ -30,7 +30,7 @@ export function createFailoverController(
     keys,
     async handle(key, signal) {
       const link = await clusterApi.get(clusterLinks, { name: key }, signal);
-      const silence = link && findSilence(link);
+      const silence = link && findUnreachableSince(link);
       const known = silences.get(key);
       const sinceMs = known !== undefined && known.silence === silence ? known.sinceMs : clock.monotonicMs();
       if (link?.spec.failover === undefined) silences.delete(key);

@@ -2,11 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { fenceDevices as resource } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
-import { confirmed, listAnswering, type ConfirmedDeps } from '../../reconcilers/healing/fence-device.ts';
+import { testFenceDeviceStep, listActiveLinkMembers, type TestFenceDeviceDeps } from '../../reconcilers/healing/fence-device.ts';
 import { periodicKeys } from '../../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from '../controller.ts';
-import { silentMs } from '../views/database-view.ts';
-import { onAvailability, onChange } from '../views/wakers.ts';
+import { memberSilenceThresholdMs } from '../views/database-view.ts';
+import { enqueueOnMemberAvailability, enqueueOnChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
 
@@ -20,7 +20,7 @@ export function createFenceDeviceController(
   tools: ControllerTools,
 ): Controller {
   const { fenceDevices, links, members } = informers;
-  const deps: ConfirmedDeps = {
+  const deps: TestFenceDeviceDeps = {
     readPower,
     getMember: (name) => members.get(name),
     getLink: (name) => links.get(name),
@@ -28,22 +28,22 @@ export function createFenceDeviceController(
     awaitProbes: (signal) => tools.clock.sleep(probesMs, signal),
     isAlive(member) {
       const { isHeard, ms } = database.silenceOf(member);
-      return isHeard && ms <= silentMs;
+      return isHeard && ms <= memberSilenceThresholdMs;
     },
   };
-  return createController<FenceDevice, ConfirmedDeps>(
+  return createController<FenceDevice, TestFenceDeviceDeps>(
     {
       resource,
       informer: fenceDevices,
-      statusSteps: [confirmed],
+      statusSteps: [testFenceDeviceStep],
       depsFor: () => deps,
       alsoOn: [
-        onAvailability(informers, fenceDevices, tools.clock, ({ spec }, { key }) => spec.member === key),
-        onChange(links, fenceDevices, tools.clock, {
-          when: ({ before, after }) => listAnswering(before).join() !== listAnswering(after).join(),
+        enqueueOnMemberAvailability(informers, fenceDevices, tools.clock, ({ spec }, { key }) => spec.member === key),
+        enqueueOnChange(links, fenceDevices, tools.clock, {
+          when: ({ before, after }) => listActiveLinkMembers(before).join() !== listActiveLinkMembers(after).join(),
           concerns: ({ spec }, { key }) => spec.remote?.cluster === key,
         }),
-        onChange(fenceDevices, fenceDevices, tools.clock, {
+        enqueueOnChange(fenceDevices, fenceDevices, tools.clock, {
           when: ({ before, after }) => !isDeepStrictEqual(before?.spec, after?.spec),
           concerns: ({ spec: { group } }, { before, after }) =>
             group !== undefined && [before?.spec.group, after?.spec.group].includes(group),

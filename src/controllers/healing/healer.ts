@@ -7,22 +7,22 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { instances, members } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { isDeclaredOff } from '../../api/healing/outage.ts';
+import { isConfirmedPoweredOff } from '../../api/healing/outage.ts';
 import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { decideLease, evaluateTakeover, chooseTrust } from '../../reconcilers/healing/lease.ts';
-import { adviseFencing, evaluateMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
+import { decideLease, evaluateTakeover, chooseFencingRequirement } from '../../reconcilers/healing/lease.ts';
+import { adviseFencing, evaluateMemberHealing, type MemberHealingStatus } from '../../reconcilers/healing/member-healing.ts';
 import { orderRoundRobin } from '../../reconcilers/healing/round-robin.ts';
-import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
-import type { FindPlace } from '../../reconcilers/placement/place.ts';
-import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
+import { findHealingTarget, reassignForHealing, type HealingTarget } from '../../reconcilers/healing/rescue.ts';
+import type { FindPlacement } from '../../reconcilers/placement/place.ts';
+import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { World } from '../views/world.ts';
-import type { PowerCuts } from './power-cuts.ts';
-import { bootsBefore, isDelaying, type BootOf } from '../../api/instance/boot-sequence.ts';
+import type { PowerFencer } from './power-fencer.ts';
+import { bootsBefore, isWithinBootDelay, type GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
 
 /** These reads may be stale, so each write to an instance is conditional on its version. */
@@ -37,10 +37,10 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly listBeingHealed: () => readonly Instance[];
   /** Returns the instances that have ever been healed. */
   readonly listHealed: () => readonly Instance[];
-  readonly bootOf: BootOf;
-  readonly findPlace: FindPlace;
+  readonly bootOf: GetBootSettings;
+  readonly findPlace: FindPlacement;
   readonly assumed: Pick<World['assumed'], 'assume' | 'forget'>;
-  readonly powerCuts: PowerCuts;
+  readonly powerCuts: PowerFencer;
 }
 
 interface Case {
@@ -66,7 +66,7 @@ export class Healer {
     const { listMembers, powerCuts, settings, silentMsOf } = this.#deps;
     const { name } = member.metadata;
     const cases = this.#listCases(member);
-    const healing = evaluateMember(member, {
+    const healing = evaluateMemberHealing(member, {
       settings: settings(),
       silentMs: silentMsOf(name),
       hasHealables: cases.some(({ takeover }) => takeover !== undefined),
@@ -98,9 +98,9 @@ export class Healer {
   #listCases(member: Member): readonly Case[] {
     const { clock, devicesOf, instancesOn, evaluateHealable, settings } = this.#deps;
     const { name } = member.metadata;
-    const trusts = chooseTrust(settings().requireFencing, devicesOf(name));
+    const trusts = chooseFencingRequirement(settings().requireFencing, devicesOf(name));
     const seenMs = new Map<string, number>();
-    const cases = orderWaiting(instancesOn(name))
+    const cases = sortPendingInstances(instancesOn(name))
       .filter(({ metadata }) => !isDeleting(metadata))
       .map((instance): Case => {
         const healable = evaluateHealable(instance);
@@ -123,7 +123,7 @@ export class Healer {
 
   async #reconcileLease(
     { instance, healable }: Case,
-    state: Healing['state'] | undefined,
+    state: MemberHealingStatus['state'] | undefined,
     signal: AbortSignal,
   ): Promise<void> {
     const lease = healable?.status === 'True' ? decideLease(instance, state) : undefined;
@@ -161,7 +161,7 @@ export class Healer {
       }
       if (capacity <= 0)
         return [...notes.values(), 'more instances are waiting because of healing.maxInstances'];
-      const place = findRescue(instance, healable, findPlace);
+      const place = findHealingTarget(instance, healable, findPlace);
       if (place.kind === 'none') notes.set(place.kind, `no member can take ${key}: ${place.message}`);
       else {
         capacity -= 1;
@@ -178,25 +178,25 @@ export class Healer {
     isDue: boolean,
   ): (instance: Instance) => boolean {
     const { bootOf, clock, findPlace, listHealed } = this.#deps;
-    const delaying = isDue ? listHealed().filter((one) => isDelaying(one, bootOf, clock.now())) : [];
+    const delaying = isDue ? listHealed().filter((one) => isWithinBootDelay(one, bootOf, clock.now())) : [];
     const due = cases.filter(({ takeover }) => takeover === 'Stopped');
     return (instance) =>
       [...underWay, ...delaying].some((other) => bootsBefore(other, instance, bootOf)) ||
       due.some(
         (other) =>
           bootsBefore(other.instance, instance, bootOf) &&
-          findRescue(other.instance, other.healable, findPlace).kind !== 'none',
+          findHealingTarget(other.instance, other.healable, findPlace).kind !== 'none',
       );
   }
 
-  async #handOver(instance: Instance, rescue: Rescue, signal: AbortSignal): Promise<void> {
+  async #handOver(instance: Instance, rescue: HealingTarget, signal: AbortSignal): Promise<void> {
     const { assumed, clock, events } = this.#deps;
     let isWritten = false;
     let message = '';
     assumed.assume(keyOf(instance), rescue.member);
     try {
       isWritten = await this.#change(instance, signal, (draft) => {
-        message = healOn(draft, rescue, clock.now());
+        message = reassignForHealing(draft, rescue, clock.now());
       });
     } finally {
       if (!isWritten) assumed.forget(keyOf(instance));
@@ -221,7 +221,7 @@ export class Healer {
     }
   }
 
-  async #report(stored: Member, healing: Healing | undefined, signal: AbortSignal): Promise<void> {
+  async #report(stored: Member, healing: MemberHealingStatus | undefined, signal: AbortSignal): Promise<void> {
     const { clusterApi, events } = this.#deps;
     const before = stored.status?.healing;
     if (isDeepStrictEqual(before, healing)) return;
@@ -233,5 +233,5 @@ export class Healer {
 }
 
 function isOff(member: Member): boolean {
-  return isDeclaredOff(member) || member.status?.healing?.switchedOffBy !== undefined;
+  return isConfirmedPoweredOff(member) || member.status?.healing?.switchedOffBy !== undefined;
 }

@@ -10,15 +10,15 @@ import { wantsHealing } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import { onChange } from '../views/wakers.ts';
+import { enqueueOnChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
 import { Healer, type HealerDeps } from './healer.ts';
-import { createPowerCuts } from './power-cuts.ts';
-import { viewFailure } from '../views/failure-view.ts';
+import { createPowerFencer } from './power-fencer.ts';
+import { gatherHealingInputs } from '../views/failure-view.ts';
 
 // Polled, because neither missing heartbeats nor the expiry of a lease cause an event.
 const awayRecheckMs = 1_000;
@@ -36,13 +36,13 @@ export function createHealingController(
   const { clock } = tools;
   const over = new AbortController();
   const view = viewWorld(world, tools);
-  const powerCuts = createPowerCuts({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
+  const powerCuts = createPowerFencer({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
   const healer = new Healer({ ...tools, ...view, powerCuts });
   const memberOf = (object: { status?: { member?: string | undefined } | undefined } | undefined) =>
     object?.status?.member === undefined ? [] : [object.status.member];
   const keys = mergeKeys(
     ownKeys(members),
-    onChange(clusters, members, clock, { when: isOtherSpec }),
+    enqueueOnChange(clusters, members, clock, { when: hasSpecChanged }),
     relatedKeys(instances, ({ after }) => (isConcerned(after) ? memberOf(after) : []), { quietMs, clock }),
     relatedKeys(snapshots, ({ before, after }) => memberOf(after ?? before), { quietMs, clock }),
   );
@@ -71,7 +71,7 @@ function viewWorld(
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
   const { informers, indexes, assumed, database, findPlace, ledger } = world;
-  const { bootOf, evaluateHealable } = viewFailure(world, clock);
+  const { bootOf, evaluateHealable } = gatherHealingInputs(world, clock);
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {

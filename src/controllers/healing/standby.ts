@@ -7,11 +7,11 @@ import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
-import { listCopiedDisks, nameRound, freshCondition } from '../../api/healing/standby.ts';
+import { listCopiedDisks, nameStandbySync, standbyFreshCondition } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { planStandby, describeStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -19,7 +19,7 @@ import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import { listCarriedVolumes, listLocalVolumes } from '../views/carried-volumes.ts';
+import { listVolumesCopiedOnMove, listLocalVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
 import type { World } from '../views/world.ts';
@@ -64,7 +64,7 @@ function findRecheckMs({ spec, status }: Instance, nowMs: number): number {
 
 function isConcerned(instance: Instance | undefined): instance is Instance {
   const { spec, status } = instance ?? {};
-  return (spec?.standby ?? status?.standby ?? findCondition(status, freshCondition)) !== undefined;
+  return (spec?.standby ?? status?.standby ?? findCondition(status, standbyFreshCondition)) !== undefined;
 }
 
 export function gatherStandbyFacts(
@@ -73,9 +73,9 @@ export function gatherStandbyFacts(
   nowMs: number,
 ): StandbyFacts {
   const pool = findRootDisk(references.devicesOf(instance))?.pool;
-  const volumes = listCarriedVolumes(instance, { informers, references });
+  const volumes = listVolumesCopiedOnMove(instance, { informers, references });
   const { next } = instance.status?.standby ?? {};
-  const names = next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameRound(next), disk));
+  const names = next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameStandbySync(next), disk));
   return {
     capture:
       names &&
@@ -107,13 +107,13 @@ async function reconcileStatus(
   const draft = { ...stored, status };
   const fresh = describeStandby(draft, problem, facts);
   if (fresh === undefined)
-    status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
-  else setCondition(status, { type: freshCondition, ...fresh }, nowMs);
+    status.conditions = status.conditions?.filter(({ type }) => type !== standbyFreshCondition);
+  else setCondition(status, { type: standbyFreshCondition, ...fresh }, nowMs);
   const written = await commitDraft(clusterApi, { resource: instances, stored, draft }, signal);
   // A volume that was just attached is not worth a warning, because the next copy has it.
   const isAtRisk =
     fresh?.reason === 'TooOld' || (fresh?.reason === 'Incomplete' && facts.strandedVolumes?.length !== 0);
-  if (isAtRisk && findCondition(stored.status, freshCondition)?.reason !== fresh.reason)
+  if (isAtRisk && findCondition(stored.status, standbyFreshCondition)?.reason !== fresh.reason)
     events.record(
       stored,
       'Warning',
@@ -148,9 +148,9 @@ function buildSnapshots({ informers }: World, instance: Instance, nowMs: number)
   const next = instance.status?.standby?.next;
   if (next === undefined) return [];
   const { name: owner, namespace = 'default' } = instance.metadata;
-  const request = { ...nameRound(next), namespace, owner, nowMs };
+  const request = { ...nameStandbySync(next), namespace, owner, nowMs };
   const disks = listCopiedDisks(instance, next);
-  const { backup } = expandPresent(instance, (name) =>
+  const { backup } = expandWithExistingProfiles(instance, (name) =>
     informers.profiles.get(keyInNamespaceOf(instance, name)),
   );
   const { newest = 0 } = informers.members.get(instance.status?.member ?? '')?.status?.featureLevels ?? {};

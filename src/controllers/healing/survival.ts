@@ -5,14 +5,14 @@ import { survivableCondition } from '../../api/healing/survivable.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
-import { evaluateSurvival, isSet, type Workload } from '../../reconcilers/healing/survival.ts';
+import { evaluateSurvival, isInstanceSet, type Workload } from '../../reconcilers/healing/survival.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import { listWorkloads, viewFailure } from '../views/failure-view.ts';
+import { listWorkloads, gatherHealingInputs } from '../views/failure-view.ts';
 import type { World } from '../views/world.ts';
 
 type Subject = Workload['object'];
@@ -27,7 +27,7 @@ const resyncMs = 60_000;
 export function createSurvivalController(world: World, tools: ControllerTools): Controller {
   const { informers } = world;
   const { clock } = tools;
-  const deps = viewFailure(world, clock);
+  const deps = gatherHealingInputs(world, clock);
   const last = { hasSubjects: false, tookMs: 0 };
 
   async function handle(_key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
@@ -79,7 +79,7 @@ async function report(
   if (verdict === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== survivableCondition);
   else setCondition(status, { type: survivableCondition, ...verdict }, clock.now());
-  const resource: Resource<KubernetesObject> = isSet(stored) ? instanceSets : instances;
+  const resource: Resource<KubernetesObject> = isInstanceSet(stored) ? instanceSets : instances;
   const draft = { ...stored, status };
   // A write conflict is ignored, because the conflicting change triggers another pass.
   const written = await commitDraft(clusterApi, { resource, stored, draft }, signal).catch(

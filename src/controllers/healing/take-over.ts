@@ -4,25 +4,25 @@ import { findCondition, setCondition, type ConditionText } from '../../api/condi
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { failoverCondition, heirAnnotation } from '../../api/link/failover.ts';
+import { failoverCondition, failoverTargetAnnotation } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import {
-  findSilence,
+  findUnreachableSince,
   isFencing,
   type FailoverVerdict,
   type Takeover,
 } from '../../reconcilers/clusterlink/failover.ts';
 import { groupFenceDevices, type FenceGroup } from '../../reconcilers/healing/fence-groups.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts';
+import { deletePartlyFetchedSnapshots } from '../../runtime/delete-partly-fetched-snapshots.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';
-import { runOnEach, switchOffGroup } from './switch-off-group.ts';
+import { runOnEachFenceDevice, powerOffFenceDeviceGroup } from './power-off-fence-device-group.ts';
 
-export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>, FenceAgents {
+export interface RunFailoverDeps extends Pick<ControllerTools, 'clock' | 'events'>, FenceAgents {
   readonly clusterApi: Pick<ClusterApi, 'delete' | 'get' | 'list' | 'mergePatch'>;
 }
 
@@ -30,7 +30,7 @@ const longestMessage = 2_000;
 
 /** Reports the verdict, and carries out a takeover that is due. No state is kept: each attempt powers every host off again. */
 export async function runFailover(
-  tools: TakeOverTools,
+  tools: RunFailoverDeps,
   stored: ClusterLink,
   verdict: FailoverVerdict | undefined,
   signal: AbortSignal,
@@ -44,7 +44,7 @@ export async function runFailover(
     ? stored
     : await beginFencing(tools, stored, { conditionText, takeover }, signal);
   if (link === undefined || !isFencing(link)) return;
-  const message = await tryOnEach(takeover, (group) => switchOffGroup(tools, group, signal), signal);
+  const message = await tryOnEach(takeover, (group) => powerOffFenceDeviceGroup(tools, group, signal), signal);
   const current = await readUnchanged(tools, link, signal);
   if (current === undefined) return;
   if (message === undefined) await promote(tools, current, takeover, signal);
@@ -53,13 +53,13 @@ export async function runFailover(
 
 /** Starts fencing only if a device of every member responds, because powering off only some hosts would just do harm. */
 async function beginFencing(
-  tools: TakeOverTools,
+  tools: RunFailoverDeps,
   stored: ClusterLink,
   { conditionText, takeover }: Required<FailoverVerdict>,
   signal: AbortSignal,
 ): Promise<ClusterLink | undefined> {
   const readAll = (group: FenceGroup): Promise<void> =>
-    runOnEach(group, (device) => tools.readPower(device, signal));
+    runOnEachFenceDevice(group, (device) => tools.readPower(device, signal));
   const message = await tryOnEach(takeover, readAll, signal);
   const current = await readUnchanged(tools, stored, signal);
   const said: ConditionText =
@@ -72,7 +72,7 @@ async function beginFencing(
  * responded meanwhile is not off.
  */
 async function readUnchanged(
-  { clusterApi }: TakeOverTools,
+  { clusterApi }: RunFailoverDeps,
   before: ClusterLink,
   signal: AbortSignal,
 ): Promise<ClusterLink | undefined> {
@@ -83,7 +83,7 @@ async function readUnchanged(
         link.metadata.uid,
         link.spec.failover,
         link.status?.estate,
-        findSilence(link),
+        findUnreachableSince(link),
         isFencing(link),
       ],
   );
@@ -110,21 +110,21 @@ async function tryOnEach(
     return [`cannot verify that member ${member} is off`, ...problems];
   };
   const problems = (await Promise.all([...devices].map(([member, own]) => tryOn(member, own)))).flat();
-  return problems.length === 0 ? undefined : briefLine(problems.join('; '), longestMessage);
+  return problems.length === 0 ? undefined : sanitizeAndTruncateLine(problems.join('; '), longestMessage);
 }
 
 async function promote(
-  { clusterApi, events }: TakeOverTools,
+  { clusterApi, events }: RunFailoverDeps,
   link: ClusterLink,
   takeover: Takeover,
   signal: AbortSignal,
 ): Promise<void> {
   for (const { metadata } of takeover.namespaces) {
     const { name, resourceVersion } = metadata;
-    await dropUnfinishedFetches(clusterApi, name, signal);
+    await deletePartlyFetchedSnapshots(clusterApi, name, signal);
     // Clear the failover target from this namespace's earlier time as primary. That cluster is off now, and would block
     // every start.
-    const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [heirAnnotation]: null } };
+    const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [failoverTargetAnnotation]: null } };
     await clusterApi.mergePatch(
       namespaces,
       { name },
@@ -142,7 +142,7 @@ async function promote(
 }
 
 async function say(
-  { clock, clusterApi, events }: TakeOverTools,
+  { clock, clusterApi, events }: RunFailoverDeps,
   stored: ClusterLink,
   conditionText: ConditionText | undefined,
   signal: AbortSignal,

@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchOutbound } from '../../base/net/outbound/fetch-outbound.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import {
   buildRequest,
   readWebhook,
@@ -33,7 +33,7 @@ export interface DeliveryDeps {
  * The leader's in-memory state for one generation of a Notifier. The last Event that was sent is recorded in the
  * Notifier's status.
  */
-export interface Pace {
+export interface NotifierDeliveryState {
   readonly generation: string;
   notBeforeMs: number;
   failures: number;
@@ -68,7 +68,7 @@ export async function deliver(
   deps: DeliveryDeps,
   stored: Notifier,
   events: readonly Event[],
-  pace: Pace,
+  pace: NotifierDeliveryState,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   if (pace.unreported === undefined) {
@@ -134,7 +134,7 @@ async function send(
     // Some services have the secret in the host name, which DNS and TLS errors quote.
     const shown =
       stored.spec.url === undefined ? text.replaceAll(new URL(webhook.url).hostname, '<host>') : text;
-    return { reason: 'DeliveryFailed', message: briefLine(shown, 500) };
+    return { reason: 'DeliveryFailed', message: sanitizeAndTruncateLine(shown, 500) };
   }
 }
 

@@ -6,9 +6,9 @@ import { isSelected } from '../../reconcilers/notifier/select-events.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
-import { deliver, type DeliveryDeps, type Pace } from './deliver.ts';
+import { deliver, type DeliveryDeps, type NotifierDeliveryState } from './deliver.ts';
 
 /** Sends the Events of all Notifiers until the signal aborts. Runs on the leader. */
 export async function reconcileNotifiers(
@@ -25,7 +25,7 @@ export async function reconcileNotifiers(
     deadlineMs: 60_000,
     handle,
   });
-  const paces = new Map<string, Pace>();
+  const paces = new Map<string, NotifierDeliveryState>();
   let following: { readonly cache: Informer<Event>; readonly stopped: AbortController } | undefined;
 
   /** Started on demand, so that a cluster without a Notifier does not cache its Events. */
@@ -61,6 +61,6 @@ export async function reconcileNotifiers(
   }
 
   informer.start(signal);
-  ownKeys(informer, isOtherSpec).feed(queue, signal);
+  ownKeys(informer, hasSpecChanged).feed(queue, signal);
   await queue.run(signal);
 }

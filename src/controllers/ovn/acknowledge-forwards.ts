@@ -1,9 +1,9 @@
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import { isOvn, ovnDatabases } from '../../api/network/ovn.ts';
-import { awaitsMember } from '../../api/policy/draining.ts';
+import { awaitsDrainAckFrom } from '../../api/policy/draining.ts';
 import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
 import type { ControllerInformers } from '../informers.ts';
-import type { OvnTerm } from './ovn-term.ts';
+import type { OvnControllerContext } from './ovn-controller-context.ts';
 import type { OvsdbConnection } from './ovsdb-connection.ts';
 
 const pollMs = 50;
@@ -22,8 +22,8 @@ export function listUnacknowledged({ forwards, networks }: ControllerInformers):
  * Increments `nb_cfg` after these forwards were written, as `ovn-nbctl --wait=hv` does. Each chassis reports that number once
  * it has installed the flows. It is incremented only once per set of revisions, or a slow chassis would never catch up.
  */
-export async function raiseBarrier(
-  term: OvnTerm,
+export async function incrementNbCfg(
+  term: OvnControllerContext,
   northbound: OvsdbConnection,
   forwards: readonly NetworkForward[],
 ): Promise<void> {
@@ -39,7 +39,7 @@ export async function raiseBarrier(
 
 /** Acknowledges the forwards for each member whose chassis has passed the barrier. Waits up to a second for all of them. */
 export async function acknowledgeForwards(
-  { barrier, clock, clusterApi, informers }: OvnTerm,
+  { barrier, clock, clusterApi, informers }: OvnControllerContext,
   southbound: OvsdbConnection,
   forwards: readonly NetworkForward[],
   signal: AbortSignal,
@@ -63,5 +63,5 @@ export async function acknowledgeForwards(
 }
 
 function listAwaited(forward: NetworkForward): readonly string[] {
-  return (forward.status?.members ?? []).filter((member) => awaitsMember(forward, member));
+  return (forward.status?.members ?? []).filter((member) => awaitsDrainAckFrom(forward, member));
 }

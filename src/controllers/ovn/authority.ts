@@ -8,7 +8,7 @@ import {
   type OvnSigner,
   type SigningKey,
 } from '../../api/network/ovn.ts';
-import { type Clock, earliestNow, latestNow } from '../../base/clock.ts';
+import { type Clock, nowLowerBound, nowUpperBound } from '../../base/clock.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 export interface OvnAuthority {
@@ -34,7 +34,7 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
         return { certPem: decode('tls.crt'), keyPem: decode('tls.key') };
       await clusterApi.delete(secrets, name, {}, signal);
     }
-    const made = await signer.createAuthority(earliestNow(clock));
+    const made = await signer.createAuthority(nowLowerBound(clock));
     const stringData = { 'tls.crt': made.certPem, 'tls.key': made.keyPem };
     await clusterApi.create(
       secrets,
@@ -48,14 +48,14 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
     if (held.authority?.certPem === key.certPem) return held.authority;
     const issuer = new X509Certificate(key.certPem);
     const own = signer.createKey();
-    const certPem = await signer.sign(key, 'muster-controllers', own.publicKeyPem, earliestNow(clock));
+    const certPem = await signer.sign(key, 'muster-controllers', own.publicKeyPem, nowLowerBound(clock));
     return (held.authority = {
       certPem: key.certPem,
       credentials: { caPem: key.certPem, certPem, keyPem: own.keyPem },
       async certify(member, publicKeyPem, known) {
         if (known !== undefined && isIssued(known, issuer, publicKeyPem) && hasBegun(known, clock))
           return known;
-        return signer.sign(key, member, publicKeyPem, earliestNow(clock)).catch(() => undefined);
+        return signer.sign(key, member, publicKeyPem, nowLowerBound(clock)).catch(() => undefined);
       },
     });
   };
@@ -63,7 +63,7 @@ export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner,
 
 /** A new CA interrupts OVN's connections, so a certificate must be from the future by either time. */
 function hasBegun(certPem: string, clock: Clock): boolean {
-  return new X509Certificate(certPem).validFromDate.getTime() <= latestNow(clock);
+  return new X509Certificate(certPem).validFromDate.getTime() <= nowUpperBound(clock);
 }
 
 function isIssued(certPem: string, issuer: X509Certificate, publicKeyPem: string): boolean {

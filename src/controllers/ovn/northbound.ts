@@ -1,6 +1,6 @@
 import { ovnDatabases } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { keyMark, planTransaction, type FoundRow } from '../../reconcilers/ovn/plan-transaction.ts';
+import { rowKeyExternalId, planTransaction, type ExistingManagedRow } from '../../reconcilers/ovn/plan-transaction.ts';
 import { tables, type Row } from '../../reconcilers/ovn/rows.ts';
 import { TransactionError, type OvsdbConnection } from './ovsdb-connection.ts';
 
@@ -37,7 +37,7 @@ export async function writeRows(
 async function readRows(
   connection: OvsdbConnection,
   clusterId: string,
-): Promise<ReadonlyMap<string, readonly FoundRow[]>> {
+): Promise<ReadonlyMap<string, readonly ExistingManagedRow[]>> {
   const where = [['external_ids', 'includes', ['map', [[clusterMark, clusterId]]]]];
   const results = await connection.transact(
     schema,
@@ -47,7 +47,7 @@ async function readRows(
     (results[index]?.rows ?? []).map((columns) => {
       const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // a row with Muster's mark has a map here
       const [, uuid] = columns['_uuid'] as ['uuid', string]; // RFC 7047's format for a UUID
-      return { table, uuid, columns, key: marks.get(keyMark) ?? '', owner: marks.get(ownerMark) ?? '' };
+      return { table, uuid, columns, key: marks.get(rowKeyExternalId) ?? '', owner: marks.get(ownerMark) ?? '' };
     }),
   );
   return Map.groupBy(rows, ({ owner }) => owner);
@@ -57,7 +57,7 @@ async function readRows(
  * Removes the chassis of members that left without cleaning up. The others would keep tunnels to them, and their addresses
  * would stay taken.
  */
-export async function removeOtherChassis(
+export async function removeStaleChassis(
   connection: OvsdbConnection,
   names: readonly string[],
 ): Promise<void> {

@@ -1,20 +1,20 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { isOvn, type OvnSigner } from '../../api/network/ovn.ts';
-import { unavailability } from '../../reconcilers/member/availability.ts';
+import { findUnschedulableReason } from '../../reconcilers/member/availability.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { debouncedKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createAuthorityReader } from './authority.ts';
 import { reconcileDeployment } from './reconcile-deployment.ts';
 import { reconcileNetworks } from './reconcile-networks.ts';
-import type { OvnTerm } from './ovn-term.ts';
-import { liveTargetOf } from './read-world.ts';
-import { viewForward } from '../../api/policy/draining.ts';
+import type { OvnControllerContext } from './ovn-controller-context.ts';
+import { liveMoveTargetOf } from './read-world.ts';
+import { pickEffectiveForwardFields } from '../../api/policy/draining.ts';
 
 export interface OvnControllerDeps {
   readonly clusterApi: ClusterApi;
@@ -32,7 +32,7 @@ export function createOvnController(
   tools: ControllerTools,
 ): Controller {
   const { clock } = tools;
-  const term: OvnTerm = {
+  const term: OvnControllerContext = {
     ...tools,
     clusterApi,
     clusterId,
@@ -49,8 +49,8 @@ export function createOvnController(
     what: (object: T) => unknown,
   ): KeyStream => {
     const matters = (change: InformerChange<T>): boolean =>
-      (isInUse() || informer === (informers.networks as unknown)) && differsIn(what)(change);
-    return burstKeys(informer, matters, () => keys, { quietMs, clock });
+      (isInUse() || informer === (informers.networks as unknown)) && createChangePredicate(what)(change);
+    return debouncedKeys(informer, matters, () => keys, { quietMs, clock });
   };
   const keys = mergeKeys(
     on(informers.clusters, both, ({ spec, status }) => [spec?.ovn, status?.ovn]),
@@ -60,13 +60,13 @@ export function createOvnController(
       status?.ipv4Address,
       status?.ipv6Address,
     ]),
-    on(informers.members, both, (member) => [member.spec.roles, member.status?.ovn, unavailability(member)]),
+    on(informers.members, both, (member) => [member.spec.roles, member.status?.ovn, findUnschedulableReason(member)]),
     on(informers.networkPorts, ['networks'], ({ metadata, spec, status }) => [metadata.labels, spec, status]),
     on(informers.acls, ['networks'], ({ spec }) => spec),
     on(informers.addressSets, ['networks'], ({ spec }) => spec),
-    on(informers.forwards, ['networks'], viewForward),
+    on(informers.forwards, ['networks'], pickEffectiveForwardFields),
     on(informers.namespaces, ['networks'], ({ metadata }) => metadata.labels),
-    on(informers.instances, ['networks'], liveTargetOf),
+    on(informers.instances, ['networks'], liveMoveTargetOf),
   );
   return createKeyedController(tools, {
     name: 'ovn',

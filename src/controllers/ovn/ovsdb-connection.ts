@@ -48,7 +48,7 @@ export class OvsdbConnection implements Disposable {
       method === 'tcp' ? connectTcp(target) : connectTls({ ...target, ...trust }));
     const abort = (): void => void socket.destroy(new Error(describeError(signal.reason)));
     signal.addEventListener('abort', abort, { once: true });
-    const split = createSplitter();
+    const split = createJsonMessageSplitter();
     socket.setNoDelay(true).setEncoding('utf8');
     socket.on('data', (chunk: string) => {
       try {
@@ -133,7 +133,7 @@ export async function connectToLeader(
 }
 
 /** Messages have no delimiter, so they are split by counting braces. */
-export function createSplitter(): (chunk: string) => readonly string[] {
+export function createJsonMessageSplitter(): (chunk: string) => readonly string[] {
   const state = { depth: 0, isInString: false, isEscaped: false, begun: '' };
   return (chunk) => {
     const whole: string[] = [];

@@ -4,10 +4,10 @@ import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { sourcesOfNetwork, compilePolicy } from '../../api/policy/compile-policy.ts';
 import { acceptedCondition, compileForwards } from '../../api/policy/forwards.ts';
 import { formatKey } from '../../api/resource.ts';
-import type { OvnWorld } from '../../reconcilers/ovn/render-cluster.ts';
+import type { OvnRenderInputs } from '../../reconcilers/ovn/render-cluster.ts';
 import type { ControllerInformers } from '../informers.ts';
 
-export function readOvnWorld(informers: ControllerInformers, clusterId: string): OvnWorld {
+export function readOvnInputs(informers: ControllerInformers, clusterId: string): OvnRenderInputs {
   const acls = informers.acls.list();
   const forwards = informers.forwards.list().filter(({ status }) => isTrue(status, acceptedCondition));
   const forwardsOn = Map.groupBy(forwards, ({ spec }) => spec.network);
@@ -19,7 +19,7 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
     ports: informers.networkPorts.list(),
     findLiveTarget({ metadata: { namespace = '' }, spec }) {
       const instance = informers.instances.get(formatKey({ namespace, name: spec.instance }));
-      return instance && liveTargetOf(instance);
+      return instance && liveMoveTargetOf(instance);
     },
     compileRules(network, ports) {
       const nics = ports.map((port) => nicOfPort(port, network));
@@ -38,6 +38,6 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
   };
 }
 
-export function liveTargetOf({ status }: Instance): string | undefined {
+export function liveMoveTargetOf({ status }: Instance): string | undefined {
   return status?.move?.live === true ? status.move.to : undefined;
 }

@@ -10,7 +10,7 @@ import {
 import { hashOf } from '../../reconcilers/ovn/rows.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import type { OvnTerm } from './ovn-term.ts';
+import type { OvnControllerContext } from './ovn-controller-context.ts';
 
 /** How long a server may be disconnected from the databases before it is given up. A reboot takes less. */
 const timeoutMs = 120_000;
@@ -18,7 +18,7 @@ const recheckMs = 10_000;
 
 /** Records in the Cluster which members run OVN's databases, and signs the members' keys. */
 export async function reconcileDeployment(
-  term: OvnTerm,
+  term: OvnControllerContext,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -41,7 +41,7 @@ export async function reconcileDeployment(
 }
 
 async function planDatabases(
-  term: OvnTerm,
+  term: OvnControllerContext,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<ClusterStatusOvn> {

@@ -7,7 +7,7 @@ import { systemNamespace } from '../../api/names.ts';
 import {
   isOvn,
   listRemotes,
-  logicalName,
+  ovnRowNamePrefix,
   ovnClientSecret,
   ovnDatabases,
   parseClientSecret,
@@ -20,14 +20,14 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { renderCluster, type RenderedCluster } from '../../reconcilers/ovn/render-cluster.ts';
 import { programmedCondition } from '../../reconcilers/ovn/programmed.ts';
-import { describeUplinkRoute, type WayVerdict } from '../../reconcilers/ovn/uplinks.ts';
+import { describeUplinkRoute, type UplinkRouteResult } from '../../reconcilers/ovn/uplinks.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import { removeOtherChassis, writeRows } from './northbound.ts';
-import type { OvnTerm } from './ovn-term.ts';
+import { removeStaleChassis, writeRows } from './northbound.ts';
+import type { OvnControllerContext } from './ovn-controller-context.ts';
 import { connectToLeader, type OvsdbConnection } from './ovsdb-connection.ts';
-import { readOvnWorld } from './read-world.ts';
-import { acknowledgeForwards, listUnacknowledged, raiseBarrier } from './acknowledge-forwards.ts';
+import { readOvnInputs } from './read-world.ts';
+import { acknowledgeForwards, listUnacknowledged, incrementNbCfg } from './acknowledge-forwards.ts';
 
 const connectMs = 3_000;
 const writeMs = 30_000;
@@ -39,7 +39,7 @@ const graceMs = resyncMs + 15_000;
 
 /** The only writer of the northbound database. Each pass recomputes all rows. */
 export async function reconcileNetworks(
-  term: OvnTerm,
+  term: OvnControllerContext,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -47,14 +47,14 @@ export async function reconcileNetworks(
   const networks = informers.networks.list().filter(isOvn);
   if (networks.length === 0 && (cluster.spec?.ovn === undefined || cluster.status?.ovn === undefined))
     return undefined;
-  const rendered = renderCluster(readOvnWorld(informers, clusterId));
+  const rendered = renderCluster(readOvnInputs(informers, clusterId));
   const draining = listUnacknowledged(informers);
   term.hasRows = true;
   let failures: ReadonlyMap<string, string>;
   try {
     failures = await withLeader(term, cluster, 'northbound', signal, async (connection) => {
       const refused = await writeRows(connection, clusterId, rendered.rows);
-      await raiseBarrier(term, connection, draining);
+      await incrementNbCfg(term, connection, draining);
       return refused;
     });
   } catch (error) {
@@ -72,7 +72,7 @@ export async function reconcileNetworks(
   if (cluster.spec?.ovn === undefined) await sweepChassis(term, cluster, signal);
   // The old rows of a network whose transaction was refused are still in force.
   const written = draining.filter(({ spec }) =>
-    networks.some(({ metadata }) => metadata.name === spec.network && !failures.has(logicalName(metadata))),
+    networks.some(({ metadata }) => metadata.name === spec.network && !failures.has(ovnRowNamePrefix(metadata))),
   );
   if (written.length === 0) return { recheckMs: resyncMs };
   await withLeader(term, cluster, 'southbound', signal, (connection) =>
@@ -87,7 +87,7 @@ function evaluate(
   failures: ReadonlyMap<string, string>,
 ): ConditionText {
   const no = (reason: string, message: string): ConditionText => ({ status: 'False', reason, message });
-  const failure = failures.get(logicalName(metadata));
+  const failure = failures.get(ovnRowNamePrefix(metadata));
   const way = ways.get(metadata.name);
   const leftOut = problems.get(metadata.name);
   if (failure !== undefined) return no('Refused', `the OVN database refused it: ${failure}`);
@@ -106,13 +106,13 @@ function evaluate(
 }
 
 async function report(
-  { clock, clusterApi }: OvnTerm,
+  { clock, clusterApi }: OvnControllerContext,
   stored: Network,
   conditionText: ConditionText,
   { ways }: RenderedCluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const way: WayVerdict | undefined = ways.get(stored.metadata.name);
+  const way: UplinkRouteResult | undefined = ways.get(stored.metadata.name);
   const draft = copyJson(stored);
   const status = (draft.status ??= {});
   status.ovn = way === undefined || 'problem' in way ? undefined : describeUplinkRoute(way);
@@ -120,20 +120,20 @@ async function report(
   await commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 
-async function sweepChassis(term: OvnTerm, cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function sweepChassis(term: OvnControllerContext, cluster: Cluster, signal: AbortSignal): Promise<void> {
   const names = term.informers.members
     .list()
     .flatMap(({ status }) => status?.ovn?.chassis ?? [])
     .toSorted();
   if (names.length === 0 || term.sweptFor === names.join()) return;
   await withLeader(term, cluster, 'southbound', signal, (connection) =>
-    removeOtherChassis(connection, names),
+    removeStaleChassis(connection, names),
   );
   term.sweptFor = names.join();
 }
 
 async function withLeader<T>(
-  term: OvnTerm,
+  term: OvnControllerContext,
   cluster: Cluster,
   database: OvnDatabase,
   signal: AbortSignal,
@@ -151,7 +151,7 @@ async function withLeader<T>(
 }
 
 async function findCredentials(
-  term: OvnTerm,
+  term: OvnControllerContext,
   cluster: Cluster,
   remotes: readonly string[],
   signal: AbortSignal,

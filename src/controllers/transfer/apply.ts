@@ -1,42 +1,42 @@
 import { isDeepStrictEqual } from 'node:util';
-import { carryMarks } from '../../api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { markIdentity } from '../../api/identity.ts';
+import { buildIdentityAnnotation } from '../../api/identity.ts';
 import {
-  finalAnnotation,
+  finalReplicaAnnotation,
   replicaOfAnnotation,
   replicatedAtAnnotation,
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
 import { deriveInstanceCopySpec, deriveVolumeCopySpec } from '../../reconcilers/transfer/derive-copy-spec.ts';
-import { isAtRest, isInstance, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { namePassSnapshot, readPassCapture } from './capture-originals.ts';
+import { isReportedStopped, isInstance, describeDisk, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { namePassSnapshot, readPassCapture } from './snapshot-source-disks.ts';
 import {
-  listPairs,
+  listDiskCopyPairs,
   requireCopy,
-  requireOriginal,
+  requireSourceObject,
   TransferRefused,
-  waitFor,
-  type Pair,
+  buildWaitForReady,
+  type DiskCopyPair,
   type TransferContext,
   type Phase,
 } from './transfer-context.ts';
 import { copyDependencies, requireSameStandby } from './prepare.ts';
-import { fitAddresses } from './within-cluster.ts';
+import { dropConflictingAddresses } from './within-cluster.ts';
 
 /**
  * Runs when all disks have arrived, and restores each copy from its fetched snapshot. The copy's member does that
  * atomically, and needs no further help from the controller.
  */
-export const apply: Phase = async (context) => {
+export const restoreCopiesPhase: Phase = async (context) => {
   const { spec, status, target } = context;
   await requireSameStandby(context);
-  const originals = new Map<Pair, Disk>();
-  for (const pair of listPairs(context)) originals.set(pair, await requireOriginal(context, pair));
+  const originals = new Map<DiskCopyPair, InstanceOrVolume>();
+  for (const pair of listDiskCopyPairs(context)) originals.set(pair, await requireSourceObject(context, pair));
   for (const original of originals.values())
     if (isInstance(original)) await copyDependencies(context, original);
-  const pending: Disk[] = [];
+  const pending: InstanceOrVolume[] = [];
   // Restore the volumes before the instance, because its spec may refer to a new volume.
   for (const [pair, original] of [...originals].toReversed()) {
     const copy = await requireCopy(context, pair);
@@ -47,30 +47,30 @@ export const apply: Phase = async (context) => {
     pending.push(copy);
   }
   const [first] = pending;
-  if (first !== undefined) return waitFor(`${describeDisk(first)} to take its new disk`, target, first);
+  if (first !== undefined) return buildWaitForReady(`${describeDisk(first)} to take its new disk`, target, first);
   if (spec.mode !== 'Move')
     Object.assign(status, { copiedAt: status.passAt, capture: await readPassCapture(context) });
   return 'Snapshots';
 };
 
-function requireUnused({ spec, run, target }: TransferContext, copy: Disk, snapshot: string): void {
+function requireUnused({ spec, run, target }: TransferContext, copy: InstanceOrVolume, snapshot: string): void {
   if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
-  if (spec.mode !== 'Refresh' || (isInstance(copy) && !isAtRest(copy)))
+  if (spec.mode !== 'Refresh' || (isInstance(copy) && !isReportedStopped(copy)))
     throw new TransferRefused(`${describeDisk(copy)} came into use ${target.where} during the transfer`);
 }
 
 async function describeCopy(
   context: TransferContext,
-  pair: Pair,
-  original: Disk,
-  existing: Disk,
-): Promise<Disk> {
+  pair: DiskCopyPair,
+  original: InstanceOrVolume,
+  existing: InstanceOrVolume,
+): Promise<InstanceOrVolume> {
   const { spec, status, run, target } = context;
-  const { labels, annotations } = carryMarks(original.metadata);
+  const { labels, annotations } = copyLabelsAndAnnotations(original.metadata);
   const replica = {
     [standbySinceAnnotation]: status.targetSince,
     [replicatedAtAnnotation]: status.passAt,
-    [finalAnnotation]: status.sourceSince,
+    [finalReplicaAnnotation]: status.sourceSince,
   } as Record<string, string>; // undefined values remove the annotation
   const metadata = {
     ...existing.metadata,
@@ -79,7 +79,7 @@ async function describeCopy(
       ...existing.metadata.annotations,
       ...annotations,
       ...(spec.mode === 'Move'
-        ? markIdentity(existing.metadata.name, original.metadata)
+        ? buildIdentityAnnotation(existing.metadata.name, original.metadata)
         : { [replicaOfAnnotation]: pair.original.uid }),
       ...(spec.mode === 'Replicate' ? replica : {}),
     },
@@ -100,6 +100,6 @@ async function describeCopy(
   return {
     ...existing,
     metadata,
-    spec: { ...fitAddresses(context, carried), ...desired, ...(isTwin ? { running: false } : {}) },
+    spec: { ...dropConflictingAddresses(context, carried), ...desired, ...(isTwin ? { running: false } : {}) },
   };
 }

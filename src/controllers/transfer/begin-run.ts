@@ -5,15 +5,15 @@ import { instances, replicators, storageVolumes, transfers } from '../../api/gen
 import type { Transfer, TransferSpec } from '../../api/generated/transfer.ts';
 import {
   isUnmodifiedReplica,
-  evaluateModes,
+  findReplicaModeProblem,
   replicaOfAnnotation,
   replicatorLabel,
 } from '../../api/link/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { hasWholeCopy, mapWriters } from '../../reconcilers/replicator/volume-writers.ts';
-import { isMade, mapUsers, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { hasConsistentFullCopy, mapVolumesToWriters } from '../../reconcilers/replicator/volume-writers.ts';
+import { isDiskCreated, mapVolumesToInstances, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused } from './transfer-context.ts';
-import { Side } from './side.ts';
+import { TransferEndpoint } from './side.ts';
 import type { TransferTools } from './transfer.ts';
 
 interface Unit extends Pick<TransferSpec, 'of' | 'withoutVolumes'> {
@@ -36,8 +36,8 @@ export async function beginRun(
 ): Promise<number> {
   const { namespace = 'default' } = replicator.metadata;
   const { cluster } = replicator.spec;
-  const local = new Side(tools.clusters, undefined, namespace, signal);
-  const remote = new Side(tools.clusters, cluster, namespace, signal);
+  const local = new TransferEndpoint(tools.clusters, undefined, namespace, signal);
+  const remote = new TransferEndpoint(tools.clusters, cluster, namespace, signal);
   const here = await local.readState();
   // A link that is down right now must not fail the whole run: the Transfers wait for it, and repeat this check.
   const there = await remote.readState().catch((error: unknown) => {
@@ -45,7 +45,7 @@ export async function beginRun(
       return undefined;
     throw error;
   });
-  const problem = evaluateModes(
+  const problem = findReplicaModeProblem(
     { local: here.mode, remote: there === undefined ? 'standby' : there.mode, isRestore },
     cluster,
   );
@@ -84,7 +84,7 @@ function listHeld(
 ): readonly Unit[] {
   const whole = units.filter((unit) => {
     const last = unit.contested?.length ? findTransfer(unit) : undefined;
-    return last !== undefined && hasWholeCopy(last);
+    return last !== undefined && hasConsistentFullCopy(last);
   });
   const names = new Set(whole.flatMap(({ contested = [] }) => contested));
   const isPart = (unit: Unit): boolean =>
@@ -117,16 +117,16 @@ async function renewTransfers(
 }
 
 /** Lists what to replicate. Skips objects without a disk, and replicas that have not run since they were replicated here. */
-async function listUnits(source: Side, since: string | undefined): Promise<readonly Unit[]> {
+async function listUnits(source: TransferEndpoint, since: string | undefined): Promise<readonly Unit[]> {
   const origin = await source.readOrigin();
-  const users = mapUsers(origin);
-  const isDue = (disk: Disk): boolean =>
-    isMade(disk) &&
+  const users = mapVolumesToInstances(origin);
+  const isDue = (disk: InstanceOrVolume): boolean =>
+    isDiskCreated(disk) &&
     !isDeleting(disk.metadata) &&
     disk.spec.hold === undefined &&
     !isUnmodifiedReplica(disk, since);
   const due = new Set(origin.instances.filter(isDue).map(({ metadata }) => metadata.name));
-  const writers = mapWriters(origin);
+  const writers = mapVolumesToWriters(origin);
   // A volume is captured together with the only instance that can write to it.
   const findCarrier = (volume: string): string | undefined => {
     const all = users.get(volume) ?? [];
@@ -193,8 +193,8 @@ function buildTransfer(
 /** Keeps the replica of a deleted or departing instance from starting at a failover. The replica itself is kept. */
 async function keepStopped(
   { spec: { of, to } }: Transfer,
-  local: Side,
-  remote: Side,
+  local: TransferEndpoint,
+  remote: TransferEndpoint,
   since: string | undefined,
 ): Promise<void> {
   if (of.kind !== 'Instance' || to === undefined) return;

@@ -2,59 +2,59 @@ import { isApiError } from '../../api/api-error.ts';
 import { buildCapture } from '../../api/capture/build-capture.ts';
 import { withoutVolumes } from '../../api/capture/consistency.ts';
 import { hasVolumes } from '../../api/capture/with-volumes.ts';
-import { carryMarks } from '../../api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf, SnapshotStatusCapture } from '../../api/generated/snapshot.ts';
 import {
   createCopyNames,
-  listHistory,
+  listTransferableSnapshots,
   overwrittenLabel,
   renameSnapshot,
 } from '../../reconcilers/transfer/name-snapshots.ts';
-import { captureOriginals, describePass, findPassSnapshot } from './capture-originals.ts';
+import { snapshotSourceDisks, describePass, findPassSnapshot } from './snapshot-source-disks.ts';
 import {
-  chooseWait,
-  listPairs,
+  chooseWaitToReport,
+  listDiskCopyPairs,
   requireCopy,
-  requireOriginal,
+  requireSourceObject,
   TransferRefused,
-  waitFor,
-  type Pair,
+  buildWaitForReady,
+  type DiskCopyPair,
   type TransferContext,
   type Phase,
-  type Waiting,
+  type PhaseWait,
 } from './transfer-context.ts';
 import { requireSameStandby } from './prepare.ts';
-import type { Side } from './side.ts';
+import type { TransferEndpoint } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
 /** Takes a snapshot of each original, and fetches it into a snapshot of its copy. The copy itself is not changed yet. */
 export const fetchDisks: Phase = async (context) => {
-  const taken = await captureOriginals(context);
+  const taken = await snapshotSourceDisks(context);
   if ('waitsFor' in taken) return taken;
   // Nothing is fetched before all disks are taken, because the capture may have to be repeated.
   const isTaken = [...taken.values()].every(({ status }) => status?.takenAt !== undefined);
-  const waits: (Waiting | undefined)[] = [];
+  const waits: (PhaseWait | undefined)[] = [];
   for (const [pair, original] of taken)
     if (isTaken || original.status?.takenAt === undefined)
       waits.push(await fetchDisk(context, pair, original));
-  return chooseWait(waits) ?? 'Applying';
+  return chooseWaitToReport(waits) ?? 'Applying';
 };
 
 async function fetchDisk(
   context: TransferContext,
-  pair: Pair,
+  pair: DiskCopyPair,
   original: Snapshot,
-): Promise<Waiting | undefined> {
+): Promise<PhaseWait | undefined> {
   const { source, target } = context;
   const isTaken = original.status?.takenAt !== undefined;
   const fetched = isTaken ? await ensureFetched(context, pair.copy, original) : undefined;
   if (fetched?.status?.takenAt !== undefined) return undefined;
   const wait =
     fetched === undefined
-      ? waitFor(`a snapshot of ${pair.original.name}`, source, original)
-      : waitFor(`the disk of ${pair.copy.name}`, target, fetched);
+      ? buildWaitForReady(`a snapshot of ${pair.original.name}`, source, original)
+      : buildWaitForReady(`the disk of ${pair.copy.name}`, target, fetched);
   if (wait.isProblem === true || !isTrue((fetched ?? original).status, 'Placed'))
     await requireStillWanted(context, pair, original);
   requireNotStalled(context, fetched ?? original);
@@ -63,10 +63,10 @@ async function fetchDisk(
 
 async function requireStillWanted(
   context: TransferContext,
-  pair: Pair,
+  pair: DiskCopyPair,
   { metadata, status }: Snapshot,
 ): Promise<void> {
-  await requireOriginal(context, pair);
+  await requireSourceObject(context, pair);
   await requireCopy(context, pair);
   await requireSameStandby(context);
   if (findCondition(status, 'Ready')?.reason === 'Gone')
@@ -93,20 +93,20 @@ function pointAt({ spec, stored }: TransferContext, { metadata: { name, uid = ''
 }
 
 /** Fetches the originals' snapshots after the disks. Each starts as a copy of its disk, so only the difference is sent. */
-export const fetchHistory: Phase = async (context) => {
+export const fetchSourceSnapshots: Phase = async (context) => {
   const { spec, status, source, target } = context;
   const isMove = spec.mode === 'Move';
   const ending = spec.live === true ? 'MovingLive' : 'Stopping';
   const next = !isMove ? 'Tidying' : status.final === true ? 'HandingOver' : ending;
   if (spec.withoutSnapshots === true) return next;
-  for (const pair of listPairs(context)) {
+  for (const pair of listDiskCopyPairs(context)) {
     await requireCopy(context, pair);
     const theirs = await listOf(source, pair.original);
     const ours = await listOf(target, pair.copy);
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
     // Find a copied snapshot whose original is gone. A move deletes any such copy, other modes only an unfinished one.
-    const stale = listHistory(ours, pair.copy, context.nowMs).find(
+    const stale = listTransferableSnapshots(ours, pair.copy, context.nowMs).find(
       ({ spec: { from }, status }) =>
         from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),
     );
@@ -114,8 +114,8 @@ export const fetchHistory: Phase = async (context) => {
       await target.delete(snapshots, stale, context.status.requestedBy);
       return { waitsFor: `snapshot ${stale.metadata.name} to be deleted ${target.where}` };
     }
-    const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, context.nowMs));
-    for (const original of listHistory(theirs, pair.original, context.nowMs)) {
+    const nameCopy = createCopyNames(theirs, listTransferableSnapshots(ours, pair.copy, context.nowMs));
+    for (const original of listTransferableSnapshots(theirs, pair.original, context.nowMs)) {
       const name = nameCopy(original, renameSnapshot(original.metadata.name, pair.original, pair.copy));
       const wait = await fetchOne(context, original, { name, of: pair.copy }, byName);
       if (wait?.isProblem === true) await requireSameStandby(context);
@@ -125,7 +125,7 @@ export const fetchHistory: Phase = async (context) => {
   return next;
 };
 
-function listOf(side: Side, { name }: SnapshotOf): Promise<readonly Snapshot[]> {
+function listOf(side: TransferEndpoint, { name }: SnapshotOf): Promise<readonly Snapshot[]> {
   return side.list(snapshots, { fieldSelector: `spec.of.name=${name}` });
 }
 
@@ -134,16 +134,16 @@ async function fetchOne(
   original: Snapshot,
   { name, of }: { readonly name: string; readonly of: SnapshotOf },
   ours: ReadonlyMap<string, Snapshot>,
-): Promise<Waiting | undefined> {
+): Promise<PhaseWait | undefined> {
   const { spec, source, target } = context;
   const isMove = spec.mode === 'Move';
   if (!isMove && original.metadata.labels?.[overwrittenLabel] !== undefined) return undefined;
   if (original.status?.takenAt === undefined)
-    return isMove ? waitFor(`snapshot ${original.metadata.name}`, source, original) : undefined;
+    return isMove ? buildWaitForReady(`snapshot ${original.metadata.name}`, source, original) : undefined;
   const { description, expiresAt, settings } = original.spec;
   const create = (capture: SnapshotStatusCapture | undefined): Promise<Snapshot> =>
     target.create(snapshots, {
-      metadata: { name, ...carryMarks(original.metadata) },
+      metadata: { name, ...copyLabelsAndAnnotations(original.metadata) },
       spec: { of, description, expiresAt, settings, capture, from: pointAt(context, original) },
     });
   const { capture } = original.status;
@@ -160,7 +160,7 @@ async function fetchOne(
   return evaluateFetched(context, original, found);
 }
 
-function evaluateFetched(context: TransferContext, original: Snapshot, found: Snapshot): Waiting | undefined {
+function evaluateFetched(context: TransferContext, original: Snapshot, found: Snapshot): PhaseWait | undefined {
   const { spec, target } = context;
   const isMove = spec.mode === 'Move';
   const { name } = found.metadata;
@@ -170,5 +170,5 @@ function evaluateFetched(context: TransferContext, original: Snapshot, found: Sn
   const isDone = isSame ? found.status?.takenAt !== undefined : !isMove;
   if (isDone) return undefined;
   requireNotStalled(context, found);
-  return waitFor(`snapshot ${name}`, target, found);
+  return buildWaitForReady(`snapshot ${name}`, target, found);
 }

@@ -1,19 +1,19 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { findClaim } from '../../api/instance/claim.ts';
-import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
+import { findDisruptionClaim } from '../../api/instance/claim.ts';
+import { findLiveTransferReport, type LiveTransferReport, type LiveTransferRequest } from '../../api/link/live-transfer.ts';
 import { deriveInstanceCopySpec, type Destination } from '../../reconcilers/transfer/derive-copy-spec.ts';
-import { isInstance, evaluateOriginal, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { evaluateLive, withHwaddrs } from '../../reconcilers/transfer/live.ts';
+import { isInstance, findSourceTransferBlocker, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { findLiveMoveBlocker, withHwaddrs } from '../../reconcilers/transfer/live.ts';
 import {
-  listPairs,
+  listDiskCopyPairs,
   requireCopy,
-  requireOriginal,
+  requireSourceObject,
   TransferRefused,
   type TransferContext,
   type Phase,
 } from './transfer-context.ts';
-import type { Side } from './side.ts';
+import type { TransferEndpoint } from './side.ts';
 
 type Machines = Readonly<Record<'copy' | 'original', Instance>>;
 
@@ -24,7 +24,7 @@ type Machines = Readonly<Record<'copy' | 'original', Instance>>;
 export const moveLive: Phase = async (context) => {
   const { status, source, target } = context;
   const { original, copy } = await requireMachines(context);
-  const claim = original.spec.hold === undefined ? findClaim(original) : undefined;
+  const claim = original.spec.hold === undefined ? findDisruptionClaim(original) : undefined;
   if (claim !== undefined) return { waitsFor: `${claim.holder} ${source.where}` };
   if (original.spec.hold !== context.run) await offer(context, original);
   const sent = readReport(context, original, source);
@@ -42,13 +42,13 @@ export const moveLive: Phase = async (context) => {
 async function proceed(
   context: TransferContext,
   { original, copy }: Machines,
-  got: LiveReport | undefined,
+  got: LiveTransferReport | undefined,
 ): Promise<void> {
   const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
   // Copy the spec at the start, and again before the original is terminated, to include changes made in between.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
-    const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: context.spec.from, name, uid };
+    const live: LiveTransferRequest = copy.spec.live ?? { step: 'Receive', cluster: context.spec.from, name, uid };
     const carried = await deriveCopySpec(context, original, { existing: copy });
     await context.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
@@ -69,9 +69,9 @@ export async function deriveCopySpec(
 }
 
 async function requireMachines(context: TransferContext): Promise<Machines> {
-  const [pair] = listPairs(context);
+  const [pair] = listDiskCopyPairs(context);
   const [original, copy] = pair
-    ? await Promise.all([requireOriginal(context, pair), requireCopy(context, pair)])
+    ? await Promise.all([requireSourceObject(context, pair), requireCopy(context, pair)])
     : [];
   if (!original || !copy || !isInstance(original) || !isInstance(copy))
     throw new TransferRefused('only an instance can move live');
@@ -82,20 +82,20 @@ async function requireMachines(context: TransferContext): Promise<Machines> {
 
 async function offer(context: TransferContext, original: Instance): Promise<void> {
   const { spec, run, source } = context;
-  if (findLiveReport(original, run) !== undefined)
+  if (findLiveTransferReport(original, run) !== undefined)
     throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${source.where}`);
   const origin = await source.readOriginOf(original, spec);
-  const problem = evaluateOriginal(spec, original, origin) ?? evaluateLive(original, origin.getProfile);
+  const problem = findSourceTransferBlocker(spec, original, origin) ?? findLiveMoveBlocker(original, origin.getProfile);
   if (problem !== undefined) throw new TransferRefused(problem);
   await desired(context, original, { step: 'Send', cluster: spec.to });
 }
 
-function desired({ run, source }: TransferContext, original: Instance, live: LiveRequest): Promise<void> {
+function desired({ run, source }: TransferContext, original: Instance, live: LiveTransferRequest): Promise<void> {
   return source.changeDisk(original, { ...original, spec: { ...original.spec, hold: run, live } });
 }
 
-function readReport({ run }: TransferContext, machine: Instance, { where }: Side): LiveReport | undefined {
-  const report = findLiveReport(machine, run);
+function readReport({ run }: TransferContext, machine: Instance, { where }: TransferEndpoint): LiveTransferReport | undefined {
+  const report = findLiveTransferReport(machine, run);
   if (report?.state === 'Failed') throw new TransferRefused(`${where}: ${report.message ?? 'it has failed'}`);
   return report;
 }

@@ -1,24 +1,24 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { isUnmodifiedReplica, evaluateModes } from '../../api/link/replica.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { isUnmodifiedReplica, findReplicaModeProblem } from '../../api/link/replica.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import {
-  isAtRest,
+  isReportedStopped,
   isInstance,
-  evaluateExisting,
-  evaluateOriginal,
+  findOverwriteBlocker,
+  findSourceTransferBlocker,
   listIncludedVolumes,
-  mapUsers,
-  type Origin,
+  mapVolumesToInstances,
+  type SourceNamespaceObjects,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { evaluateLive } from '../../reconcilers/transfer/live.ts';
-import { listPairs, TransferRefused, type TransferContext, type Phase } from './transfer-context.ts';
+import { findLiveMoveBlocker } from '../../reconcilers/transfer/live.ts';
+import { listDiskCopyPairs, TransferRefused, type TransferContext, type Phase } from './transfer-context.ts';
 
 const maxVolumes = 100;
 
 /** Finds the disks to transfer, and refuses a transfer that cannot succeed before anything is written. */
 export const plan: Phase = async (context) => {
   const { spec, status, source, target } = context;
-  Object.assign(status, await requireModes(context));
+  Object.assign(status, await requireReplicaModes(context));
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
   // After a demotion, an instance is copied without data loss only once it has stopped.
   const busy = status.sourceSince === undefined ? undefined : await findBusy(context, origin);
@@ -28,26 +28,26 @@ export const plan: Phase = async (context) => {
   // data that it would overwrite.
   if (originals.some(({ found }) => isUnmodifiedReplica(found, status.sourceSince))) return 'Tidying';
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
-  for (const [index, { copy }] of listPairs(context).entries()) {
+  for (const [index, { copy }] of listDiskCopyPairs(context).entries()) {
     const original = originals[index]?.found;
     const existing = await target.getDisk(copy);
-    refuse(original && existing && evaluateExisting(spec, original, existing));
+    refuse(original && existing && findOverwriteBlocker(spec, original, existing));
   }
   if (spec.mode === 'Refresh') await requireUnmounted(context);
   return 'Preparing';
 };
 
 /** Returns an instance that may still write to the disks. A volume does not record its users, so all instances are checked. */
-async function findBusy({ spec, source }: TransferContext, origin: Origin): Promise<Instance | undefined> {
+async function findBusy({ spec, source }: TransferContext, origin: SourceNamespaceObjects): Promise<Instance | undefined> {
   const { instances } = spec.of.kind === 'Instance' ? origin : await source.readOrigin();
-  return instances.find((one) => !isAtRest(one));
+  return instances.find((one) => !isReportedStopped(one));
 }
 
 /** A mounted volume would get its new disk only when the instance next stops, and lose everything written until then. */
 async function requireUnmounted(context: TransferContext): Promise<void> {
   const there = await context.target.readOrigin();
-  const users = mapUsers({ ...there, instances: there.instances.filter((one) => !isAtRest(one)) });
-  for (const { copy } of listPairs(context)) {
+  const users = mapVolumesToInstances({ ...there, instances: there.instances.filter((one) => !isReportedStopped(one)) });
+  for (const { copy } of listDiskCopyPairs(context)) {
     const [user] = (copy.kind === 'StorageVolume' && users.get(copy.name)) || [];
     refuse(
       user && `instance ${user} is running with volume ${copy.name} ${context.target.where}; stop it first`,
@@ -55,28 +55,28 @@ async function requireUnmounted(context: TransferContext): Promise<void> {
   }
 }
 
-async function readOriginals({ spec, source }: TransferContext, origin: Origin) {
+async function readOriginals({ spec, source }: TransferContext, origin: SourceNamespaceObjects) {
   const volumes = listIncludedVolumes(spec, origin);
   if (volumes.length > maxVolumes) refuse(`it has more than ${maxVolumes} volumes`);
   const originals = [];
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
     const found = await source.getDisk(disk);
-    if (found === undefined) throw new TransferRefused(`there is no ${nameSource(disk)} ${source.where}`);
-    refuse(evaluateOriginal(spec, found, origin));
-    if (spec.live === true && isInstance(found)) refuse(evaluateLive(found, origin.getProfile));
+    if (found === undefined) throw new TransferRefused(`there is no ${describeSnapshotSource(disk)} ${source.where}`);
+    refuse(findSourceTransferBlocker(spec, found, origin));
+    if (spec.live === true && isInstance(found)) refuse(findLiveMoveBlocker(found, origin.getProfile));
     originals.push({ ...disk, found });
   }
   return originals;
 }
 
 /** Refuses if a volume was attached since planning, because the copy would wait for it forever. The next run plans again. */
-export function requireSameVolumes({ spec, status }: TransferContext, origin: Origin): void {
+export function requireSameVolumes({ spec, status }: TransferContext, origin: SourceNamespaceObjects): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
   const added = listIncludedVolumes(spec, origin).find((name) => !planned.has(name));
   if (added !== undefined) refuse(`volume ${added} was attached to it during the transfer`);
 }
 
-export async function requireModes({ spec, source, target }: TransferContext) {
+export async function requireReplicaModes({ spec, source, target }: TransferContext) {
   const there = await target.readState();
   if (spec.mode !== 'Replicate') {
     if (there.mode === 'standby')
@@ -86,7 +86,7 @@ export async function requireModes({ spec, source, target }: TransferContext) {
   const here = await source.readState();
   const isRestore = spec.from !== undefined;
   const [local, remote] = isRestore ? [there.mode, here.mode] : [here.mode, there.mode];
-  refuse(evaluateModes({ local, remote, isRestore }, spec.from ?? spec.to ?? ''));
+  refuse(findReplicaModeProblem({ local, remote, isRestore }, spec.from ?? spec.to ?? ''));
   return { targetSince: there.since, sourceSince: here.since };
 }
 

@@ -1,4 +1,4 @@
-import { carryMarks } from '../../api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -8,32 +8,32 @@ import { isUnmodifiedReplica, replicaOfAnnotation, standbySinceAnnotation } from
 import {
   deriveInstanceCopySpec,
   deriveVolumeCopySpec,
-  findRoot,
+  findRootDiskDevice,
 } from '../../reconcilers/transfer/derive-copy-spec.ts';
 import {
-  isAtRest,
+  isReportedStopped,
   isInstance,
-  isMade,
+  isDiskCreated,
   describeDisk,
-  type Disk,
-  type Origin,
+  type InstanceOrVolume,
+  type SourceNamespaceObjects,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { digestOf, nameOwnSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
+import { digestOf, nameTransferSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
 import { deriveCopySpec } from './move-live.ts';
 import {
-  chooseWait,
-  listPairs,
-  requireOriginal,
+  chooseWaitToReport,
+  listDiskCopyPairs,
+  requireSourceObject,
   TransferRefused,
-  waitFor,
-  type Pair,
+  buildWaitForReady,
+  type DiskCopyPair,
   type TransferContext,
   type Phase,
-  type Waiting,
+  type PhaseWait,
 } from './transfer-context.ts';
-import { requireModes, requireSameVolumes } from './plan.ts';
+import { requireReplicaModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
-import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
+import { dropConflictingAddresses, requireCreatableDisk, requireResolvedReferences } from './within-cluster.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 
@@ -44,25 +44,25 @@ const carriedAnnotation = 'muster.dev/carried';
 export const prepare: Phase = async (context) => {
   const { spec, status, target } = context;
   await requireSameStandby(context);
-  const waits: (Waiting | undefined)[] = [];
+  const waits: (PhaseWait | undefined)[] = [];
   let member = spec.member;
   let isRunning = false;
-  for (const pair of listPairs(context)) {
-    const original = await requireOriginal(context, pair);
+  for (const pair of listDiskCopyPairs(context)) {
+    const original = await requireSourceObject(context, pair);
     if (isInstance(original)) {
       await copyDependencies(context, original);
       isRunning = shouldRun(original);
     }
     const copy = await ensureCopy(context, pair, original, member);
-    if (isGrantAwaited(context.stored, copy, context.nowMs)) return waitFor('a grant', target, copy);
-    requireResolved(context, copy);
-    requireCreatable(context, copy);
+    if (isGrantAwaited(context.stored, copy, context.nowMs)) return buildWaitForReady('a grant', target, copy);
+    requireResolvedReferences(context, copy);
+    requireCreatableDisk(context, copy);
     if (copy.spec.hold !== context.run) waits.push(await prepareExisting(context, pair, original, copy));
-    if (!isMade(copy)) waits.push(waitFor(`${describeDisk(copy)} to be created`, target, copy));
+    if (!isDiskCreated(copy)) waits.push(buildWaitForReady(`${describeDisk(copy)} to be created`, target, copy));
     // A new volume is created on the member of the existing instance.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
-  const wait = chooseWait(waits);
+  const wait = chooseWaitToReport(waits);
   if (wait !== undefined) return wait;
   status.passAt = formatTimestamp(context.nowMs);
   // In a live move the disk is sent with the memory, and a snapshot would pause the VM.
@@ -71,7 +71,7 @@ export const prepare: Phase = async (context) => {
 };
 
 export async function requireSameStandby(context: TransferContext): Promise<void> {
-  const { targetSince } = await requireModes(context);
+  const { targetSince } = await requireReplicaModes(context);
   if (targetSince !== context.status.targetSince)
     throw new TransferRefused(`the namespace was promoted ${context.target.where} during the transfer`);
 }
@@ -93,7 +93,7 @@ export async function copyDependencies(context: TransferContext, original: Insta
 async function carryProfiles(
   context: TransferContext,
   original: Instance,
-  { getProfile: theirs }: Origin,
+  { getProfile: theirs }: SourceNamespaceObjects,
 ): Promise<void> {
   const { spec, target } = context;
   const ours = await target.readProfiles();
@@ -103,7 +103,7 @@ async function carryProfiles(
     if (wanted === undefined) continue;
     if (existing === undefined) {
       const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };
-      await target.create(profiles, { metadata, spec: fitAddresses(context, wanted.spec) });
+      await target.create(profiles, { metadata, spec: dropConflictingAddresses(context, wanted.spec) });
     } else if (spec.mode === 'Replicate' && existing.metadata.annotations?.[carriedAnnotation] === 'true')
       await target.change(profiles, existing, { ...existing, spec: wanted.spec });
   }
@@ -111,14 +111,14 @@ async function carryProfiles(
 
 async function ensureCopy(
   context: TransferContext,
-  pair: Pair,
-  original: Disk,
+  pair: DiskCopyPair,
+  original: InstanceOrVolume,
   member: string | undefined,
-): Promise<Disk> {
+): Promise<InstanceOrVolume> {
   const { spec, status, run, stored, target } = context;
   const existing = await target.getDisk(pair.copy);
   if (existing !== undefined) return existing;
-  const { labels, annotations } = carryMarks(original.metadata);
+  const { labels, annotations } = copyLabelsAndAnnotations(original.metadata);
   const since = status.targetSince;
   const marks = since === undefined ? {} : { [standbySinceAnnotation]: since };
   const metadata = { name: pair.copy.name, labels, annotations: { ...annotations, ...marks } };
@@ -127,7 +127,7 @@ async function ensureCopy(
   const copy = isInstance(original)
     ? {
         metadata,
-        spec: { ...fitAddresses(context, await deriveCopySpec(context, original, destination)), ...begun },
+        spec: { ...dropConflictingAddresses(context, await deriveCopySpec(context, original, destination)), ...begun },
       }
     : { metadata, spec: { ...deriveVolumeCopySpec(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
@@ -136,17 +136,17 @@ async function ensureCopy(
 /** Saves the existing copy's own data in a snapshot, and resizes the copy to the original's current size. */
 async function prepareExisting(
   context: TransferContext,
-  pair: Pair,
-  original: Disk,
-  copy: Disk,
-): Promise<Waiting | undefined> {
+  pair: DiskCopyPair,
+  original: InstanceOrVolume,
+  copy: InstanceOrVolume,
+): Promise<PhaseWait | undefined> {
   const { spec, status, target, run } = context;
   if ((spec.mode !== 'Refresh' && spec.mode !== 'Replicate') || copy.spec.hold !== undefined)
     throw new TransferRefused(
       `another client created ${describeDisk(copy)} ${target.where} during the transfer`,
     );
-  if (!isExpendable(context, pair, copy) && isMade(copy)) {
-    if (isInstance(copy) && !isAtRest(copy))
+  if (!isExpendable(context, pair, copy) && isDiskCreated(copy)) {
+    if (isInstance(copy) && !isReportedStopped(copy))
       return { waitsFor: `${describeDisk(copy)} to stop ${target.where}` };
     const wait = await keepOverwritten(context, pair, digestOf(status.targetSince ?? run, pair.original.uid));
     if (wait !== undefined) return wait;
@@ -158,7 +158,7 @@ async function prepareExisting(
 }
 
 /** Whether an existing copy may be overwritten without a safety snapshot. Only a copy of this same original may be. */
-function isExpendable({ spec, status }: TransferContext, { original }: Pair, copy: Disk): boolean {
+function isExpendable({ spec, status }: TransferContext, { original }: DiskCopyPair, copy: InstanceOrVolume): boolean {
   const { annotations = {} } = copy.metadata;
   if (annotations[replicaOfAnnotation] !== original.uid) return false;
   return spec.mode === 'Refresh'
@@ -168,15 +168,15 @@ function isExpendable({ spec, status }: TransferContext, { original }: Pair, cop
 
 async function keepOverwritten(
   { target, warn }: TransferContext,
-  { copy }: Pair,
+  { copy }: DiskCopyPair,
   id: string,
-): Promise<Waiting | undefined> {
-  const name = nameOwnSnapshot(copy, `overwritten-${id}`);
+): Promise<PhaseWait | undefined> {
+  const name = nameTransferSnapshot(copy, `overwritten-${id}`);
   const found = await target.get(snapshots, name);
   if (found !== undefined && found.metadata.labels?.[overwrittenLabel] === undefined)
     throw new TransferRefused(`there is another snapshot ${name} ${target.where}; delete it`);
   if (found?.status?.takenAt !== undefined) return undefined;
-  if (found !== undefined) return waitFor(`snapshot ${name}`, target, found);
+  if (found !== undefined) return buildWaitForReady(`snapshot ${name}`, target, found);
   const description = 'its content before it was replaced by a copy from another cluster';
   await target.create(snapshots, {
     metadata: { name, labels: { [overwrittenLabel]: 'true' } },
@@ -196,8 +196,8 @@ async function sizeInstance(
   existing: Instance,
 ): Promise<void> {
   const getProfile = await target.readProfiles();
-  const [, wanted] = findRoot(deriveInstanceCopySpec(original, { existing }, getProfile), getProfile) ?? [];
-  const [name, root] = findRoot(existing.spec, getProfile) ?? [];
+  const [, wanted] = findRootDiskDevice(deriveInstanceCopySpec(original, { existing }, getProfile), getProfile) ?? [];
+  const [name, root] = findRootDiskDevice(existing.spec, getProfile) ?? [];
   const size = wanted?.disk?.size;
   if (name === undefined || root === undefined || root.disk?.size === size) return;
   const devices = { ...existing.spec.devices, [name]: { ...root, disk: { ...root.disk, size } } };

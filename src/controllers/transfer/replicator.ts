@@ -9,17 +9,17 @@ import { readReplicaState, replicatorLabel } from '../../api/link/replica.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { keyInNamespaceOf, parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import {
   findOldestCopy,
   evaluateLag,
   reportRun,
-  findIncomplete,
+  findIncompleteCopyCondition,
 } from '../../reconcilers/replicator/report.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { Controller } from '../controller.ts';
@@ -63,7 +63,7 @@ export function createReplicatorController(
     workers: 2,
     spareWorkers: 4,
     deadlineMs: 300_000,
-    keys: mergeKeys(ownKeys(informers.replicators, isOtherSpec), ofTransfers),
+    keys: mergeKeys(ownKeys(informers.replicators, hasSpecChanged), ofTransfers),
     handle: (key, signal) => reconcile(tools, key, signal),
   });
 }
@@ -97,7 +97,7 @@ async function reconcile(
   const outgoing = own.filter((one) => one.spec.to !== undefined && !isDeleting(one.metadata));
   const lag = evaluateLag(stored, outgoing, { nowMs: clock.now(), earlierDueMs });
   const getInstance = (instance: string) => informers.instances.get(keyInNamespaceOf(stored, instance));
-  const incomplete = lag.status === 'True' ? findIncomplete(outgoing, getInstance) : undefined;
+  const incomplete = lag.status === 'True' ? findIncompleteCopyCondition(outgoing, getInstance) : undefined;
   const fresh: ConditionText = isLeader
     ? (incomplete ?? lag)
     : {
@@ -157,7 +157,7 @@ async function beginDue(
     signal.throwIfAborted();
     // A transient error of our own API: the same run is retried, rather than skipped until the next one is due.
     if (isApiError(error, 'Conflict', 'ServiceUnavailable', 'Timeout', 'TooManyRequests')) throw error;
-    status.run = { ...run, refusal: briefLine(describeError(error), 1_000) };
+    status.run = { ...run, refusal: sanitizeAndTruncateLine(describeError(error), 1_000) };
   }
 }
 

@@ -9,18 +9,18 @@ import { readReplicaState, type ReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { isInstance, mapUsers, type Disk, type Origin } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { isInstance, mapVolumesToInstances, type InstanceOrVolume, type SourceNamespaceObjects } from '../../reconcilers/transfer/evaluate-plan.ts';
 import {
-  evaluateInstanceWeight,
-  evaluateOriginWeight,
-  evaluateProfileWeight,
-  evaluateShape,
+  findInstanceSpecSizeProblem,
+  findTotalSpecSizeProblem,
+  findProfileSpecSizeProblem,
+  findMalformedMapProblem,
 } from '../../reconcilers/transfer/evaluate-weight.ts';
 import type { ClusterApi, ListOptions } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
 /** The API clients of a transfer. Neither has a controller's permissions. */
-export interface Clusters {
+export interface TransferClients {
   readonly own: ClusterApi;
   /** Returns a client for the linked cluster, authenticated as the link. */
   readonly linked: (link: string) => ClusterApi;
@@ -29,7 +29,7 @@ export interface Clusters {
 const fieldManager = 'muster-transfer';
 
 /** Access to one namespace of one cluster, for one pass. Names from the other side cannot reach outside that namespace. */
-export class Side {
+export class TransferEndpoint {
   /** The side's location for messages: "here", "in namespace shop" or "in cluster paris". */
   readonly where: string;
   readonly #api: ClusterApi;
@@ -37,7 +37,7 @@ export class Side {
   readonly #signal: AbortSignal;
 
   constructor(
-    clusters: Clusters,
+    clusters: TransferClients,
     link: string | undefined,
     namespace: string,
     signal: AbortSignal,
@@ -54,13 +54,13 @@ export class Side {
     const found = await this.#ask(
       this.#api.get(resource, { namespace: this.#namespace, name }, this.#signal),
     );
-    this.#refuse(evaluateShape(found));
+    this.#refuse(findMalformedMapProblem(found));
     return found;
   }
 
-  async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
-    const found = await this.get<Disk>(snapshotSources[kind], name);
-    if (found !== undefined && kind === 'Instance') this.#refuse(evaluateInstanceWeight(found as Instance)); // the requested kind
+  async getDisk({ kind, name }: SnapshotOf): Promise<InstanceOrVolume | undefined> {
+    const found = await this.get<InstanceOrVolume>(snapshotSources[kind], name);
+    if (found !== undefined && kind === 'Instance') this.#refuse(findInstanceSpecSizeProblem(found as Instance)); // the requested kind
     // Use the requested kind and name, whatever the response claims.
     return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
@@ -71,19 +71,19 @@ export class Side {
   ): Promise<readonly T[]> {
     const options = { ...selectors, namespace: this.#namespace };
     const { items } = await this.#ask(this.#api.list(resource, options, this.#signal));
-    for (const item of items) this.#refuse(evaluateShape(item));
+    for (const item of items) this.#refuse(findMalformedMapProblem(item));
     return items;
   }
 
   async readProfiles(): Promise<(name: string) => Profile | undefined> {
     const all = new Map((await this.list(profiles)).map((profile) => [profile.metadata.name, profile]));
-    for (const profile of all.values()) this.#refuse(evaluateProfileWeight(profile));
+    for (const profile of all.values()) this.#refuse(findProfileSpecSizeProblem(profile));
     return (name) => all.get(name);
   }
 
-  async readOrigin(): Promise<Origin> {
+  async readOrigin(): Promise<SourceNamespaceObjects> {
     const origin = { instances: await this.list(instances), getProfile: await this.readProfiles() };
-    this.#refuse(evaluateOriginWeight(origin));
+    this.#refuse(findTotalSpecSizeProblem(origin));
     return origin;
   }
 
@@ -91,15 +91,15 @@ export class Side {
    * Reads the profiles and instances that affect the transfer of one disk. Every transfer of a replicator calls this, so all
    * instances are listed only if a volume is moved.
    */
-  async readOriginOf(disk: Disk | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<Origin> {
+  async readOriginOf(disk: InstanceOrVolume | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<SourceNamespaceObjects> {
     const own = disk !== undefined && isInstance(disk) ? [disk] : [];
     const alone = { instances: own, getProfile: await this.readProfiles() };
-    if (mode !== 'Move' || disk === undefined || (own.length > 0 && mapUsers(alone).size === 0)) return alone;
+    if (mode !== 'Move' || disk === undefined || (own.length > 0 && mapVolumesToInstances(alone).size === 0)) return alone;
     const others = (await this.list(instances)).filter(
       ({ metadata }) => metadata.name !== own[0]?.metadata.name,
     );
     const origin = { ...alone, instances: [...own, ...others] };
-    this.#refuse(evaluateOriginWeight(origin));
+    this.#refuse(findTotalSpecSizeProblem(origin));
     return origin;
   }
 
@@ -130,7 +130,7 @@ export class Side {
     await this.#ask(this.#api.mergePatch(resource, place, body, { fieldManager }, this.#signal));
   }
 
-  changeDisk(stored: Disk, draft: Disk): Promise<void> {
+  changeDisk(stored: InstanceOrVolume, draft: InstanceOrVolume): Promise<void> {
     return this.change(resourceOf(stored), stored, draft);
   }
 
@@ -162,6 +162,6 @@ export class Side {
   }
 }
 
-export function resourceOf({ kind }: Disk): Resource<Disk> {
+export function resourceOf({ kind }: InstanceOrVolume): Resource<InstanceOrVolume> {
   return snapshotSources[kind === 'Instance' ? 'Instance' : 'StorageVolume'];
 }

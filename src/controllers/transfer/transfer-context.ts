@@ -3,9 +3,9 @@ import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated/transfer.ts';
 import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
-import type { Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
-import type { Side } from './side.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
+import type { InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import type { TransferEndpoint } from './side.ts';
 
 /** One reconcile of a Transfer. Each phase is idempotent, because it checks both sides for what is already done. */
 export interface TransferContext {
@@ -14,58 +14,58 @@ export interface TransferContext {
   /** The draft status, which is written before the next phase begins. */
   readonly status: TransferStatus;
   readonly run: string;
-  readonly source: Side;
-  readonly target: Side;
+  readonly source: TransferEndpoint;
+  readonly target: TransferEndpoint;
   readonly nowMs: number;
   readonly warn: (reason: string, message: string) => void;
 }
 
 export type PhaseName = NonNullable<TransferStatus['phase']>;
 
-export interface Waiting {
+export interface PhaseWait {
   readonly waitsFor: string;
   /** A step failed and will be retried. */
   readonly isProblem?: boolean;
 }
 
-export type Phase = (context: TransferContext) => Promise<PhaseName | Waiting>;
+export type Phase = (context: TransferContext) => Promise<PhaseName | PhaseWait>;
 
 /** A permanent failure, which no retry would fix. */
 export class TransferRefused extends Error {
   override readonly name = 'TransferRefused';
 }
 
-export interface Pair {
+export interface DiskCopyPair {
   readonly original: SnapshotOf & { readonly uid: string };
   readonly copy: SnapshotOf;
 }
 
 /** Pairs each original disk with its copy. The object that the Transfer names comes first, then its volumes. */
-export function listPairs({ spec, status }: TransferContext): readonly Pair[] {
+export function listDiskCopyPairs({ spec, status }: TransferContext): readonly DiskCopyPair[] {
   return (status.disks ?? []).map((original, index) => ({
     original,
     copy: { kind: original.kind, name: index === 0 ? (spec.name ?? original.name) : original.name },
   }));
 }
 
-export async function requireOriginal({ source }: TransferContext, { original }: Pair): Promise<Disk> {
+export async function requireSourceObject({ source }: TransferContext, { original }: DiskCopyPair): Promise<InstanceOrVolume> {
   const found = await source.getDisk(original);
   if (found?.metadata.uid === original.uid && found.metadata.deletionTimestamp === undefined) return found;
-  throw new TransferRefused(`${nameSource(original)} was deleted ${source.where}`);
+  throw new TransferRefused(`${describeSnapshotSource(original)} was deleted ${source.where}`);
 }
 
-export async function requireCopy({ target }: TransferContext, { copy }: Pair): Promise<Disk> {
+export async function requireCopy({ target }: TransferContext, { copy }: DiskCopyPair): Promise<InstanceOrVolume> {
   const found = await target.getDisk(copy);
   if (found !== undefined && found.metadata.deletionTimestamp === undefined) return found;
-  throw new TransferRefused(`${nameSource(copy)} was deleted ${target.where}`);
+  throw new TransferRefused(`${describeSnapshotSource(copy)} was deleted ${target.where}`);
 }
 
 /** Builds a wait that includes the message of the object's `Ready` condition. */
-export function waitFor(
+export function buildWaitForReady(
   what: string,
-  { where }: Side,
+  { where }: TransferEndpoint,
   { status }: { readonly status?: { conditions?: Condition[] | undefined } | undefined },
-): Waiting {
+): PhaseWait {
   const ready = findCondition(status, readyCondition);
   const why = ready?.status === 'True' || !ready?.message ? '' : `: ${ready.message}`;
   const isProblem = ready?.reason === 'Failed' || findCondition(status, 'Stalled') !== undefined;
@@ -73,6 +73,6 @@ export function waitFor(
 }
 
 /** Returns the first wait that reports a problem, or else the first wait. */
-export function chooseWait(waits: readonly (Waiting | undefined)[]): Waiting | undefined {
+export function chooseWaitToReport(waits: readonly (PhaseWait | undefined)[]): PhaseWait | undefined {
   return waits.find((one) => one?.isProblem === true) ?? waits.find((one) => one !== undefined);
 }

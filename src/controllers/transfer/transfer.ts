@@ -6,48 +6,48 @@ import { transferFinalizer } from '../../api/names.ts';
 import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
 import { parseKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { addFinalizer, hasFinalizer, isDeleting, removeFinalizer } from '../../reconcilers/finalizers.ts';
 import { adviseOnRights } from '../../reconcilers/transfer/advise.ts';
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
-import { findPauseMs } from '../../reconcilers/transfer/pace.ts';
+import { findRecheckDelayMs } from '../../reconcilers/transfer/pace.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import { apply } from './apply.ts';
-import { fetchDisks, fetchHistory } from './fetch-disks.ts';
-import { handOver, requireHeld, stop, cleanUpTransfer } from './hand-over.ts';
+import { restoreCopiesPhase } from './apply.ts';
+import { fetchDisks, fetchSourceSnapshots } from './fetch-disks.ts';
+import { releaseCopiesPhase, requireSourcesOnHold, stopSourcesPhase, cleanUpTransfer } from './release-copies-phase.ts';
 import { moveLive } from './move-live.ts';
 import {
   TransferRefused,
   type TransferContext,
   type Phase,
   type PhaseName,
-  type Waiting,
+  type PhaseWait,
 } from './transfer-context.ts';
 import { plan } from './plan.ts';
 import { prepare } from './prepare.ts';
-import { Side, type Clusters } from './side.ts';
+import { TransferEndpoint, type TransferClients } from './side.ts';
 
 export interface TransferTools extends ControllerTools {
   readonly clusterApi: ClusterApi;
-  readonly clusters: Clusters;
+  readonly clusters: TransferClients;
 }
 
 const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
   Pending: plan,
   Preparing: prepare,
   Copying: fetchDisks,
-  Applying: apply,
-  Snapshots: fetchHistory,
-  Stopping: stop,
+  Applying: restoreCopiesPhase,
+  Snapshots: fetchSourceSnapshots,
+  Stopping: stopSourcesPhase,
   MovingLive: moveLive,
-  HandingOver: handOver,
+  HandingOver: releaseCopiesPhase,
   Tidying: cleanUpTransfer,
 };
 
@@ -61,7 +61,7 @@ export function createTransferController(transfers: Informer<Transfer>, tools: T
   const keys = ownKeys(
     transfers,
     (change) =>
-      isOtherSpec(change) ||
+      hasSpecChanged(change) ||
       change.before?.metadata.deletionTimestamp !== change.after?.metadata.deletionTimestamp,
   );
   return createKeyedController(tools, {
@@ -97,7 +97,7 @@ async function reconcile(
   await write();
   if (status.phase !== stored.status?.phase) return announce(tools, stored, status);
   if (wait !== undefined)
-    return { recheckMs: wait.isProblem ? troubleRecheckMs : findPauseMs(status, clock.now()) };
+    return { recheckMs: wait.isProblem ? troubleRecheckMs : findRecheckDelayMs(status, clock.now()) };
   return restAfter(conditionText, status);
 }
 
@@ -142,7 +142,7 @@ async function advance(
   stored: Transfer,
   status: TransferStatus,
   signal: AbortSignal,
-): Promise<Waiting | undefined> {
+): Promise<PhaseWait | undefined> {
   const { spec } = stored;
   const { namespace = 'default' } = stored.metadata;
   const context: TransferContext = {
@@ -151,8 +151,8 @@ async function advance(
     status,
     run: status.run ?? '',
     nowMs: clock.now(),
-    source: new Side(clusters, spec.from, namespace, signal),
-    target: new Side(
+    source: new TransferEndpoint(clusters, spec.from, namespace, signal),
+    target: new TransferEndpoint(
       clusters,
       spec.to,
       spec.targetNamespace ?? namespace,
@@ -164,13 +164,13 @@ async function advance(
   try {
     const next = await phases[status.phase ?? 'Pending']?.(context);
     if (typeof next !== 'string') return next;
-    if (next === 'HandingOver') await requireHeld(context);
+    if (next === 'HandingOver') await requireSourcesOnHold(context);
     status.phase = next;
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error, 'AlreadyExists', 'Conflict')) return { waitsFor: 'a concurrent change' };
-    const message = briefLine(describeError(error), longestMessage);
+    const message = sanitizeAndTruncateLine(describeError(error), longestMessage);
     if (!isLasting(error, status)) return { waitsFor: `a retry after: ${message}`, isProblem: true };
     Object.assign(status, { phase: 'Tidying', failure: message });
     return undefined;
@@ -186,11 +186,11 @@ function isLasting(error: unknown, { phase }: TransferStatus): boolean {
   );
 }
 
-function describe({ phase = 'Pending', failure }: TransferStatus, wait: Waiting | undefined): ConditionText {
+function describe({ phase = 'Pending', failure }: TransferStatus, wait: PhaseWait | undefined): ConditionText {
   if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
   const words = [failure, wait && `waiting for ${wait.waitsFor}`].filter((word) => word !== undefined);
-  const message = briefLine(words.join('; '), 2 * longestMessage);
+  const message = sanitizeAndTruncateLine(words.join('; '), 2 * longestMessage);
   return { status: 'False', reason: wait?.isProblem === true ? 'Retrying' : phase, message };
 }
 

@@ -1,12 +1,12 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { withoutAddresses } from '../../api/instance/without-history.ts';
-import { isMade, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { withoutAddresses } from '../../api/instance/without-one-shot-requests.ts';
+import { isDiskCreated, describeDisk, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused, type TransferContext } from './transfer-context.ts';
 
 /** Within one cluster the copy exists beside its original, so it cannot have the same reserved addresses. */
-export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>(
+export function dropConflictingAddresses<T extends Pick<InstanceSpec, 'devices'>>(
   { spec }: TransferContext,
   carried: T,
 ): T {
@@ -17,7 +17,7 @@ export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>(
 const transientReasons: readonly string[] = ['ProfileNotFound', 'StorageVolumeNotFound'];
 
 /** Fails the transfer if the target namespace lacks a network, an ACL or a grant that the copy needs. */
-export function requireResolved({ spec, target }: TransferContext, copy: Disk): void {
+export function requireResolvedReferences({ spec, target }: TransferContext, copy: InstanceOrVolume): void {
   const resolved = findCondition(copy.status, 'Resolved');
   if (spec.targetNamespace === undefined || resolved?.status !== 'False') return;
   if (!transientReasons.includes(resolved.reason))
@@ -25,9 +25,9 @@ export function requireResolved({ spec, target }: TransferContext, copy: Disk): 
 }
 
 /** Fails the transfer if the member cannot create the disk of the copy, as with a size in a pool without quotas. */
-export function requireCreatable({ spec, target }: TransferContext, copy: Disk): void {
+export function requireCreatableDisk({ spec, target }: TransferContext, copy: InstanceOrVolume): void {
   const stalled = findCondition(copy.status, 'Stalled');
-  if (spec.targetNamespace === undefined || stalled?.status !== 'True' || isMade(copy)) return;
+  if (spec.targetNamespace === undefined || stalled?.status !== 'True' || isDiskCreated(copy)) return;
   if (!transientReasons.includes(stalled.reason))
     throw new TransferRefused(`${describeDisk(copy)} cannot be created ${target.where}: ${stalled.message}`);
 }

@@ -4,12 +4,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { claimOfInstance, claimOfVolume } from '../../api/placement/reservations.ts';
+import { reservationOfInstance, reservationOfVolume } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
-import { traitsOf } from '../../reconcilers/placement/cohorts.ts';
-import { Ledger } from '../../reconcilers/placement/ledger.ts';
+import { affinityTraitsOf } from '../../reconcilers/placement/cohorts.ts';
+import { ReservationLedger } from '../../reconcilers/placement/ledger.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
@@ -22,8 +22,8 @@ export interface AssumedPlacements {
   readonly memberOf: (instance: Instance) => string | undefined;
 }
 
-export interface Bookkeeping {
-  readonly ledger: Ledger;
+export interface PlacementAccounting {
+  readonly ledger: ReservationLedger;
   readonly assumed: AssumedPlacements;
   readonly listUnplaced: () => readonly Instance[];
   /** Returns the unplaced instances for which no member was found, but not those that are blocked by something else. */
@@ -32,11 +32,11 @@ export interface Bookkeeping {
 }
 
 /** Keeps the ledger in step with the caches. */
-export function createBookkeeping(
+export function createPlacementAccounting(
   { instances, members, profiles, storageVolumes }: ControllerInformers,
   references: References,
-): Bookkeeping {
-  const ledger = new Ledger();
+): PlacementAccounting {
+  const ledger = new ReservationLedger();
   const assumed = new Map<string, string>();
   const unplaced = new Set<string>();
   const waiting = new Set<string>();
@@ -50,19 +50,19 @@ export function createBookkeeping(
     if (instance === undefined || (member ?? target) === undefined) ledger.book(key, undefined);
     else
       ledger.book(key, {
-        ...claimOfInstance(
+        ...reservationOfInstance(
           instance,
           references.expand(instance),
           totalMemoryBytes(members.get(target ?? member ?? '')),
         ),
-        traits: traitsOf(instance),
+        traits: affinityTraitsOf(instance),
         target,
       });
   }
 
   const stops = [
     follow(members, (change) => {
-      if (isOtherHost(change)) ledger.putMember(change.key, change.after);
+      if (isRelevantMemberChange(change)) ledger.putMember(change.key, change.after);
       // Memory limits in percent depend on the member's total memory.
       if (totalMemoryBytes(change.before) !== totalMemoryBytes(change.after))
         for (const key of [...ledger.keysOn(change.key)]) book(key);
@@ -74,12 +74,12 @@ export function createBookkeeping(
       else waiting.delete(change.key);
     }),
     follow(storageVolumes, ({ before, after }) => {
-      if (before !== undefined) ledger.reservations.count(claimOfVolume(before), -1);
-      if (after !== undefined) ledger.reservations.count(claimOfVolume(after), 1);
+      if (before !== undefined) ledger.reservations.count(reservationOfVolume(before), -1);
+      if (after !== undefined) ledger.reservations.count(reservationOfVolume(after), 1);
     }),
     profiles.subscribe((change) => {
       const { before, after = before } = change;
-      if (after === undefined || !isOtherSpec(change)) return;
+      if (after === undefined || !hasSpecChanged(change)) return;
       for (const instance of references.instancesOf(profileResource, after.metadata)) book(keyOf(instance));
     }),
   ];
@@ -113,7 +113,7 @@ export function waitsForCapacity(instance: Instance | undefined): boolean {
 }
 
 /** Whether a Member changed, ignoring its instance count and evacuation progress, which change constantly. */
-export function isOtherHost({ before, after }: InformerChange<Member>): boolean {
+export function isRelevantMemberChange({ before, after }: InformerChange<Member>): boolean {
   if (before === undefined || after === undefined) return true;
   const factsOf = ({ metadata, spec, status }: Member) => [
     metadata.labels,
@@ -127,7 +127,7 @@ export function isOtherHost({ before, after }: InformerChange<Member>): boolean 
 /** Whether an instance's reservation, member or labels may have changed, rather than only its host's reports. */
 export function hasReservationChanged(change: InformerChange<Instance>): boolean {
   return (
-    isOtherSpec(change) ||
+    hasSpecChanged(change) ||
     isElsewhere(change) ||
     !isDeepStrictEqual(change.before?.status?.runsWith, change.after?.status?.runsWith) ||
     !isDeepStrictEqual(change.before?.metadata.labels, change.after?.metadata.labels)

@@ -1,9 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isOtherName } from '../../api/placement/is-renamed-from.ts';
-import { isOnOrBoundFor } from '../../api/placement/move.ts';
-import { claimOfVolume, type Claim } from '../../api/placement/reservations.ts';
+import { isRenamePair } from '../../api/placement/is-renamed-from.ts';
+import { isVolumeOnOrMovingTo } from '../../api/placement/move.ts';
+import { reservationOfVolume, type Reservation } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { ControllerInformers } from '../informers.ts';
@@ -29,27 +29,27 @@ export function listLocalVolumes(
 }
 
 /** Returns the volumes that are copied when the instance moves: those on its member that no other instance uses. */
-export function listCarriedVolumes(
+export function listVolumesCopiedOnMove(
   instance: Instance,
   { informers, references }: Sources,
 ): readonly StorageVolume[] {
   return listLocalVolumes(instance, { informers, references }).filter((volume) => {
     const count = references.countUsers(storageVolumes, keyOf(volume));
     if (count !== 2) return count === 1;
-    return references.instancesOf(storageVolumes, volume.metadata).some((one) => isOtherName(instance, one));
+    return references.instancesOf(storageVolumes, volume.metadata).some((one) => isRenamePair(instance, one));
   });
 }
 
 /** Returns the space that these instances' volumes would reserve on their planned targets. */
-export function claimPlannedVolumes(
+export function plannedVolumeReservations(
   planned: Iterable<readonly [key: string, target: string]>,
   sources: Sources,
-): readonly Claim[] {
+): readonly Reservation[] {
   return [...planned].flatMap(([key, target]) => {
     const instance = sources.informers.instances.get(key);
-    return (instance === undefined ? [] : listCarriedVolumes(instance, sources))
-      .filter((volume) => !isOnOrBoundFor(volume, target))
-      .map((volume) => ({ ...claimOfVolume(volume), member: undefined, target }));
+    return (instance === undefined ? [] : listVolumesCopiedOnMove(instance, sources))
+      .filter((volume) => !isVolumeOnOrMovingTo(volume, target))
+      .map((volume) => ({ ...reservationOfVolume(volume), member: undefined, target }));
   });
 }
 

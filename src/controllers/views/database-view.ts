@@ -1,10 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
 import type { RemovalOptions } from '../../reconcilers/member/removal.ts';
-import type { Silence } from '../../reconcilers/member/online.ts';
+import type { HeartbeatAge } from '../../reconcilers/member/online.ts';
 import type { DatabaseRole } from '../../reconcilers/member/role-view.ts';
 
 /** A member that has been silent for this long may be down, so no decision relies on it. */
-export const silentMs = 3_000;
+export const memberSilenceThresholdMs = 3_000;
 
 /** The controllers' interface to the consensus layer, provided by the daemon. */
 export interface DatabaseControl {
@@ -43,7 +43,7 @@ export interface DatabaseView {
   /** Returns undefined until the first response. */
   nodes(): readonly DatabaseNode[] | undefined;
   readonly nodeOf: (member: string) => DatabaseNode | undefined;
-  readonly silenceOf: (member: string) => Silence;
+  readonly silenceOf: (member: string) => HeartbeatAge;
   /** Returns the member from which this one receives changes, if this leader has heard it. */
   readonly upstreamOf: (member: string) => string | undefined;
   update(nodes: readonly DatabaseNode[]): void;

@@ -4,13 +4,13 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findOutage } from '../../api/healing/outage.ts';
-import { isCopiedIn, isSuperseded } from '../../api/healing/standby.ts';
+import { findOutageStartTime } from '../../api/healing/outage.ts';
+import { isVolumeInStandbySync, isStandbyCopyObsolete } from '../../api/healing/standby.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
-import { cephName, findCephLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
+import { cephName, findCephAvailabilityLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
@@ -18,13 +18,13 @@ import type { FailureDeps } from '../../reconcilers/healing/predict-failure.ts';
 import { evaluateHealable, type HealableFacts, wantsHealing } from '../../reconcilers/healing/healable.ts';
 import type { Workload } from '../../reconcilers/healing/survival.ts';
 import { poolsOf, volumesOf } from '../../reconcilers/instance/devices.ts';
-import { claimPlannedVolumes } from './carried-volumes.ts';
-import { viewBoot } from './maintenance-view.ts';
+import { plannedVolumeReservations } from './carried-volumes.ts';
+import { createBootOrderLookups } from './maintenance-view.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 import type { World } from './world.ts';
 
 /** The inputs for healing, and for predicting it. */
-export function viewFailure(world: World, clock: Clock): FailureDeps {
+export function gatherHealingInputs(world: World, clock: Clock): FailureDeps {
   const { findPlace, indexes, informers, ledger, references } = world;
   const { cephClusters, cephDisks, clusters, images, instances, members, storagePools } = informers;
   const usesCeph = (instance: Instance): boolean => {
@@ -35,7 +35,7 @@ export function viewFailure(world: World, clock: Clock): FailureDeps {
       .some(usesManagedCeph);
   };
   return {
-    ...viewBoot(world),
+    ...createBootOrderLookups(world),
     findPlace,
     listMembers: () => members.list(),
     instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
@@ -47,7 +47,7 @@ export function viewFailure(world: World, clock: Clock): FailureDeps {
     fenceDevicesOf: indexes.fenceDevicesByMember.of,
     imageOf: (instance) => images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')),
     findStorageLoss(away) {
-      const message = findCephLoss(away, cephClusters.get(cephName), cephDisks.list());
+      const message = findCephAvailabilityLoss(away, cephClusters.get(cephName), cephDisks.list());
       return message === undefined ? undefined : { message, affects: usesCeph };
     },
     supposeLost(lost, ask) {
@@ -59,7 +59,7 @@ export function viewFailure(world: World, clock: Clock): FailureDeps {
       }
       return ledger.reassigning((reassign) =>
         ask((instance, member) =>
-          reassign(keyOf(instance), member, claimPlannedVolumes([[keyOf(instance), member]], world)),
+          reassign(keyOf(instance), member, plannedVolumeReservations([[keyOf(instance), member]], world)),
         ),
       );
     },
@@ -98,14 +98,14 @@ function gatherFacts(
   const { clusters, images, members, profiles } = informers;
   const devices = references.devicesOf(instance);
   const member = members.get(instance.status?.member ?? '');
-  const outage = member && findOutage(member);
+  const outage = member && findOutageStartTime(member);
   const isFree = (volume: StorageVolume): boolean =>
     poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount') ||
     references.countUsers(storageVolumes, keyOf(volume)) === 1;
   const copy = instance.spec.standby && instance.status?.standby?.copy;
   const copied = (copy?.volumes ?? [])
     .flatMap((one) => informers.storageVolumes.get(keyInNamespaceOf(instance, one.name)) ?? [])
-    .filter((volume) => isCopiedIn(copy, volume));
+    .filter((volume) => isVolumeInStandbySync(copy, volume));
   return {
     devices,
     isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
@@ -118,7 +118,7 @@ function gatherFacts(
     freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
       .filter(isFree)
       .map(({ metadata }) => metadata.name),
-    isCopySuperseded: isSuperseded(
+    isCopySuperseded: isStandbyCopyObsolete(
       copy,
       instance,
       copied.filter(({ metadata }) => volumesOf(devices).includes(metadata.name)),

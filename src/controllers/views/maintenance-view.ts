@@ -12,16 +12,16 @@ import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
-import { listCarriedVolumes } from './carried-volumes.ts';
+import { listVolumesCopiedOnMove } from './carried-volumes.ts';
 import { listSharedVolumes } from './shared-storage.ts';
-import { listStranded } from './stranded-volumes.ts';
+import { listStrandedVolumes } from './stranded-volumes.ts';
 import type { World } from './world.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
-import type { BootOf } from '../../api/instance/boot-sequence.ts';
-import { type FindDependency, afterDependencies } from '../../api/instance/dependencies.ts';
+import type { GetBootSettings } from '../../api/instance/boot-sequence.ts';
+import { type FindDependency, withDependencyBootPriority } from '../../api/instance/dependencies.ts';
 
 /** The inputs for planning evacuations, restores and rebalancing. */
-export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
+export function gatherMaintenanceInputs(world: World, clock: Clock): RebalanceDeps {
   const { informers, indexes, ledger, references, findPlace } = world;
   const { clusters, instances, members, profiles } = informers;
   return {
@@ -30,13 +30,13 @@ export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
     listMembers: () => members.list(),
     instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
     instancesFrom: indexes.instancesByHome.of,
-    listStranded: (member) => listStranded({ informers, references }, member),
+    listStranded: (member) => listStrandedVolumes({ informers, references }, member),
     instancesIn: indexes.instancesByNamespace.of,
     budgetsIn: indexes.budgetsByNamespace.of,
     forwardsIn: (namespace) =>
       informers.forwards.list().filter(({ metadata }) => metadata.namespace === namespace),
     devicesOf: (instance) => references.expand(instance).devices,
-    ...viewBoot(world),
+    ...createBootOrderLookups(world),
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
@@ -46,7 +46,7 @@ export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
         totalMemoryBytes(informers.members.get(instance.status?.member ?? '')),
       ),
     copiedBytesOf: (instance) =>
-      listCarriedVolumes(instance, { informers, references }).reduce(
+      listVolumesCopiedOnMove(instance, { informers, references }).reduce(
         (sum, { spec }) => sum + readBytes(spec.size),
         instance.status?.sharedPool === undefined ? demandOf(references.expand(instance)).diskBytes : 0,
       ),
@@ -57,8 +57,8 @@ export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
   };
 }
 
-export function viewBoot({ indexes, informers, references }: World): {
-  readonly bootOf: BootOf;
+export function createBootOrderLookups({ indexes, informers, references }: World): {
+  readonly bootOf: GetBootSettings;
   readonly findDependency: FindDependency;
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
 } {
@@ -66,7 +66,7 @@ export function viewBoot({ indexes, informers, references }: World): {
     const found = informers.instances.get(keyInNamespaceOf(instance, name));
     return found === undefined ? indexes.instancesBySet.of(keyInNamespaceOf(instance, name)) : [found];
   };
-  const bootOf = afterDependencies(
+  const bootOf = withDependencyBootPriority(
     (instance) => bootSettings(references.expand(instance).boot),
     findDependency,
   );
@@ -80,7 +80,7 @@ export function viewBoot({ indexes, informers, references }: World): {
 }
 
 /** The members whose evacuation or restore a change of an instance advances. */
-export function listMaintained({ before, after }: InformerChange<Instance>): readonly string[] {
+export function listAffectedMaintenanceMembers({ before, after }: InformerChange<Instance>): readonly string[] {
   return [before?.status, after?.status].flatMap((status) =>
     status?.evacuation === undefined ? [] : [status.evacuation.from, status.member ?? status.evacuation.from],
   );

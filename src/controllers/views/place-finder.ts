@@ -8,17 +8,17 @@ import type { CompileExpression } from '../../api/placement/placement-program.ts
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
-import { unfitness, type Need, type PartsOf } from '../../reconcilers/placement/fitness.ts';
-import { place, type FindPlace } from '../../reconcilers/placement/place.ts';
-import { compileProgram, type Program } from '../../reconcilers/placement/program-rules.ts';
+import { findUnmetRequirement, type MemberRequirements, type GetPerMemberStatus } from '../../reconcilers/placement/fitness.ts';
+import { placeInstance, type FindPlacement } from '../../reconcilers/placement/place.ts';
+import { compilePlacementExpressions, type PlacementExpressions } from '../../reconcilers/placement/program-rules.ts';
 import { applyFilter, type FilteredHosts } from '../../reconcilers/placement/filter-hosts.ts';
 import type { ControllerInformers } from '../informers.ts';
-import type { Bookkeeping } from './bookkeeping.ts';
-import { claimPlannedVolumes, listCarriedVolumes, listSameNamedVolumes } from './carried-volumes.ts';
+import type { PlacementAccounting } from './bookkeeping.ts';
+import { plannedVolumeReservations, listVolumesCopiedOnMove, listSameNamedVolumes } from './carried-volumes.ts';
 import type { References } from './references.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 
-interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
+interface Sources extends Pick<PlacementAccounting, 'assumed' | 'ledger'> {
   readonly informers: ControllerInformers;
   readonly references: References;
 }
@@ -26,14 +26,14 @@ interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
 const maxRemembered = 256;
 
 /** Gathers the inputs of `place` from the caches. */
-export function createPlaceFinder(sources: Sources, compile: CompileExpression): FindPlace {
+export function createPlacementFinder(sources: Sources, compile: CompileExpression): FindPlacement {
   const { informers, ledger, references } = sources;
   const { clusters, networks, placementGroups, storagePools } = informers;
-  const rememberParts = createMemory<ReturnType<PartsOf>>();
+  const rememberParts = createMemory<ReturnType<GetPerMemberStatus>>();
   const rememberFit = createMemory<FilteredHosts>();
-  const rememberProgram = createMemory<Program>();
+  const rememberProgram = createMemory<PlacementExpressions>();
 
-  const partsOf: PartsOf = (kind, name) => {
+  const partsOf: GetPerMemberStatus = (kind, name) => {
     const object = (kind === 'pool' ? storagePools : networks).get(name);
     return rememberParts(`${kind} ${name}`, [object], () => {
       const parts: readonly { name: string; state: string; totalBytes?: number | undefined }[] =
@@ -41,9 +41,9 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
       return new Map(parts.filter(({ state }) => state === 'Created').map((part) => [part.name, part]));
     });
   };
-  const findFit = (need: Need): FilteredHosts =>
+  const findFit = (need: MemberRequirements): FilteredHosts =>
     rememberFit(JSON.stringify(need), [ledger.hosts, storagePools.list(), networks.list()], () =>
-      applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) => unfitness(member, need, partsOf)),
+      applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) => findUnmetRequirement(member, need, partsOf)),
     );
 
   return (instance, desired) => {
@@ -54,21 +54,21 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
     const carried =
       desired.reason === 'new' || (desired.reason === 'healing' && desired.hasCopies !== true)
         ? []
-        : listCarriedVolumes(instance, sources);
+        : listVolumesCopiedOnMove(instance, sources);
     const demand = demandOf(expanded);
     const isPoolShared = findSharedPool(informers, demand.pool) !== undefined;
-    return place(instance, desired, {
+    return placeInstance(instance, desired, {
       ledger,
       settings,
       partsOf,
       findFit,
-      program: rememberProgram(clusterName, [cluster], () => compileProgram(settings, compile)),
+      program: rememberProgram(clusterName, [cluster], () => compilePlacementExpressions(settings, compile)),
       need: findNeed(instance, expanded.devices, carried, sources),
       attachedVolumes: carried.map((volume) => ({
         volume,
         namesakes: listSameNamedVolumes(volume, informers),
       })),
-      plannedVolumes: claimPlannedVolumes(desired.planned ?? [], sources),
+      plannedVolumes: plannedVolumeReservations(desired.planned ?? [], sources),
       demand,
       isPoolShared,
       group: placementGroups.get(keyInNamespaceOf(instance, instance.spec.placement?.placementGroup ?? '')),
@@ -89,7 +89,7 @@ function findNeed(
   devices: Devices,
   carried: readonly StorageVolume[],
   sources: Sources,
-): Need {
+): MemberRequirements {
   const { architecture, image = '', placement } = instance.spec;
   const sharedPool = instance.status?.sharedPool;
   const madeFor = sources.informers.images.get(keyInNamespaceOf(instance, image))?.status?.architecture;
@@ -125,7 +125,7 @@ function locateVolume(
   instance: Instance,
   name: string,
   { informers, references, assumed }: Sources,
-): Need['volumes'] {
+): MemberRequirements['volumes'] {
   const volume = informers.storageVolumes.get(keyInNamespaceOf(instance, name));
   if (volume === undefined) return [{ name, member: undefined }];
   if (poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount')) return [];

@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { findReferences } from '../../api/references/find-references.ts';
-import { withInherited } from '../../api/references/with-inherited.ts';
+import { withInheritedReferences } from '../../api/references/with-inherited-references.ts';
 import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import {
   defaultHwaddrsOf,
@@ -46,13 +46,13 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
 
   function expand(instance: Instance): ExpandedInstance {
     const { namespace = defaultNamespace } = instance.metadata;
-    return expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
+    return expandWithExistingProfiles(instance, (name) => profiles.get(formatKey({ namespace, name })));
   }
 
   const readReferences = (instance: Instance): readonly string[] => {
     const devices = devicesOf(instance);
     return [
-      ...listHeld(withInherited(instance, devices)),
+      ...listHeld(withInheritedReferences(instance, devices)),
       ...reservationsOf(devices).map(nameReservation),
       ...defaultHwaddrsOf(instance.metadata.uid ?? '', devices).map(nameDefaultHwaddr),
     ];

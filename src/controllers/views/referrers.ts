@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 
 /** An incrementally maintained index of the instances that refer to something. */
@@ -44,11 +44,11 @@ export function createReferrers(
   const stops = [
     instances.subscribe((change) => {
       // A host's status reports do not change references.
-      if (isOtherSpec(change)) put(change.key, change.after);
+      if (hasSpecChanged(change)) put(change.key, change.after);
     }),
     profiles.subscribe((change) => {
       const { before, after = before } = change;
-      if (after === undefined || !isOtherSpec(change)) return;
+      if (after === undefined || !hasSpecChanged(change)) return;
       for (const key of [...of(referenceTo(profileResource, after.metadata))]) put(key, instances.get(key));
     }),
   ];

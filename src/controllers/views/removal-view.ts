@@ -1,17 +1,17 @@
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-member.ts';
-import { cephName, listCephPartsOn } from '../../api/storage/ceph.ts';
+import { cephName, listCephDisksAndMonitorsOn } from '../../api/storage/ceph.ts';
 import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
-import { silentMs, type DatabaseView } from './database-view.ts';
+import { memberSilenceThresholdMs, type DatabaseView } from './database-view.ts';
 import type { World } from './world.ts';
 
 /** The inputs for deciding on a member's removal. */
-export function viewRemoval({ informers, database, ledger }: World): RemovalFacts {
+export function gatherMemberRemovalInputs({ informers, database, ledger }: World): RemovalFacts {
   const { cephClusters, cephDisks, members, images, storagePools, storageVolumes } = informers;
   return {
     instancesOn: (member) => ledger.keysOn(member),
     imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
     volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
-    cephPartsOn: (member) => listCephPartsOn(member, cephClusters.get(cephName), cephDisks.list()),
+    cephPartsOn: (member) => listCephDisksAndMonitorsOn(member, cephClusters.get(cephName), cephDisks.list()),
     // Count the database's nodes, so that a Member whose host has not joined yet is left out.
     countMembers: () => (database.nodes() ?? members.list()).length,
     countOtherVoters: (member) => countOtherVoters(database, member),
@@ -25,7 +25,7 @@ function countOtherVoters(
   const voters = (database.nodes() ?? []).filter(({ name, role }) => role === 'voter' && name !== member);
   const online = voters.filter(({ name }) => {
     const { ms, isHeard } = database.silenceOf(name);
-    return isHeard && ms <= silentMs;
+    return isHeard && ms <= memberSilenceThresholdMs;
   });
   return { all: voters.length, online: online.length };
 }

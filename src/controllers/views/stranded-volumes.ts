@@ -8,14 +8,14 @@ import { instanceFinalizer } from '../../api/names.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import type { Stranded } from '../../reconcilers/maintenance/plan.ts';
+import type { StrandedVolume } from '../../reconcilers/maintenance/plan.ts';
 import { findSharedPool } from './shared-storage.ts';
 import type { World } from './world.ts';
 
 type Sources = Pick<World, 'informers' | 'references'>;
 
 /** Returns the first volume by name of each instance that has no member and needs volumes on this one. */
-export function listStranded(sources: Sources, member: string): readonly Stranded[] {
+export function listStrandedVolumes(sources: Sources, member: string): readonly StrandedVolume[] {
   const { informers } = sources;
   const all = informers.storageVolumes
     .list()

@@ -4,35 +4,35 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { unavailability } from '../../reconcilers/member/availability.ts';
+import { findUnschedulableReason } from '../../reconcilers/member/availability.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { burstKeys, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { debouncedKeys, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { World } from './world.ts';
 
 // The debounce delay: long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be
 // noticed.
-export const quietMs = 50;
+export const debounceMs = 50;
 const manyUsers = 4;
 const recountMs = 2_000;
 
 /** Keys of `targets` whenever a member joins or its availability changes. Without `concerns`, all targets are included. */
-export function onAvailability<T extends KubernetesObject>(
+export function enqueueOnMemberAvailability<T extends KubernetesObject>(
   { members }: ControllerInformers,
   targets: Informer<T>,
   clock: Clock,
   concerns?: (target: T, change: InformerChange<Member>) => boolean,
 ): KeyStream {
   const verdict = (member: Member | undefined): string | undefined =>
-    member === undefined ? 'is not there' : unavailability(member);
-  return onChange(members, targets, clock, {
+    member === undefined ? 'is not there' : findUnschedulableReason(member);
+  return enqueueOnChange(members, targets, clock, {
     when: ({ before, after }) => verdict(before) !== verdict(after),
     ...(concerns === undefined ? {} : { concerns }),
   });
 }
 
-export interface Concern<S extends KubernetesObject, T extends KubernetesObject> {
+export interface ChangeFilter<S extends KubernetesObject, T extends KubernetesObject> {
   /** Whether a change is relevant at all. Called once per change, so it should be cheap. */
   readonly when?: (change: InformerChange<S>) => boolean;
   /** Whether the change concerns this target. Called for each target. */
@@ -40,11 +40,11 @@ export interface Concern<S extends KubernetesObject, T extends KubernetesObject>
 }
 
 /** Keys of the targets that a change of another kind concerns. By default, every change concerns all targets. */
-export function onChange<S extends KubernetesObject, T extends KubernetesObject>(
+export function enqueueOnChange<S extends KubernetesObject, T extends KubernetesObject>(
   source: Informer<S>,
   targets: Informer<T>,
   clock: Clock,
-  { when = () => true, concerns = () => true }: Concern<S, T> = {},
+  { when = () => true, concerns = () => true }: ChangeFilter<S, T> = {},
 ): KeyStream {
   const toKeys = (change: InformerChange<S>): readonly string[] =>
     when(change)
@@ -53,11 +53,11 @@ export function onChange<S extends KubernetesObject, T extends KubernetesObject>
           .filter((target) => concerns(target, change))
           .map(keyOf)
       : [];
-  return relatedKeys(source, toKeys, { quietMs, clock });
+  return relatedKeys(source, toKeys, { quietMs: debounceMs, clock });
 }
 
 /** Keys of the objects of a kind that a changed instance refers to, or did before. Some kinds have one object per instance. */
-export function onReference<T extends KubernetesObject>(
+export function enqueueReferencedObjects<T extends KubernetesObject>(
   { informers: { instances }, ledger, references }: Pick<World, 'informers' | 'ledger' | 'references'>,
   resource: Resource<T>,
   clock: Clock,
@@ -68,22 +68,22 @@ export function onReference<T extends KubernetesObject>(
           instance === undefined ? [] : references.keysNamedBy(instance, resource),
         )
       : [];
-  return relatedKeys(instances, toKeys, { quietMs: () => tallyQuietMs(ledger), clock });
+  return relatedKeys(instances, toKeys, { quietMs: () => recountDebounceMs(ledger), clock });
 }
 
 /**
  * Returns how long instance changes are batched before a recount. Counting takes longer with more instances, so the window
  * grows too, to 5 s at 50,000. That keeps its share of the leader's time constant.
  */
-export function tallyQuietMs({ instanceCount }: World['ledger']): number {
-  return quietMs + Math.floor(instanceCount / 10);
+export function recountDebounceMs({ instanceCount }: World['ledger']): number {
+  return debounceMs + Math.floor(instanceCount / 10);
 }
 
 /**
  * Keys of the objects that gained or lost a user, for kinds that only count their users. An object that thousands of
  * instances share is recounted only every few seconds, because each count reads all of them and causes a write.
  */
-export function onUserCount<T extends KubernetesObject>(
+export function enqueueOnUsedByChange<T extends KubernetesObject>(
   { informers: { instances }, references }: Pick<World, 'informers' | 'references'>,
   resource: Resource<T>,
   clock: Clock,
@@ -91,7 +91,7 @@ export function onUserCount<T extends KubernetesObject>(
   const namedBy = (instance: Instance | undefined): readonly string[] =>
     instance === undefined ? [] : references.keysNamedBy(instance, resource);
   const toKeys = (change: InformerChange<Instance>): readonly string[] => {
-    if (!isOtherSpec(change)) return [];
+    if (!hasSpecChanged(change)) return [];
     const before = namedBy(change.before);
     const after = namedBy(change.after);
     return [...before, ...after].filter((key) => before.includes(key) !== after.includes(key));
@@ -99,7 +99,7 @@ export function onUserCount<T extends KubernetesObject>(
   const [shared, others] = relatedKeys(instances, toKeys).split(
     (key) => references.countUsers(resource, key) > manyUsers,
   );
-  return mergeKeys(shared.inWindows(recountMs, clock), others.inWindows(quietMs, clock));
+  return mergeKeys(shared.inWindows(recountMs, clock), others.inWindows(debounceMs, clock));
 }
 
 export interface UnblockingChange<S extends KubernetesObject, T extends KubernetesObject> {
@@ -108,13 +108,13 @@ export interface UnblockingChange<S extends KubernetesObject, T extends Kubernet
 }
 
 /** Keys of the waiting targets, whenever a change may have unblocked them. They are listed once per burst of changes. */
-export function onUnblocked<S extends KubernetesObject, T extends KubernetesObject>(
+export function enqueueWhenUnblocked<S extends KubernetesObject, T extends KubernetesObject>(
   source: Informer<S>,
   targets: Informer<T>,
   clock: Clock,
   { when, waits }: UnblockingChange<S, T>,
 ): KeyStream {
-  return burstKeys(source, when, () => targets.list().filter(waits).map(keyOf), { quietMs, clock });
+  return debouncedKeys(source, when, () => targets.list().filter(waits).map(keyOf), { quietMs: debounceMs, clock });
 }
 
 /** Whether the changed object is in the target's namespace. */

@@ -5,23 +5,23 @@ import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
-import { Claims, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconcilers/network/claims.ts';
-import type { FindPlace } from '../../reconcilers/placement/place.ts';
+import { AllocationRegistry, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconcilers/network/claims.ts';
+import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
-import { createBookkeeping, type Bookkeeping } from './bookkeeping.ts';
+import { createPlacementAccounting, type PlacementAccounting } from './bookkeeping.ts';
 import type { DatabaseView } from './database-view.ts';
 import { createIndexes, type Indexes } from './indexes.ts';
-import { createPlaceFinder } from './place-finder.ts';
+import { createPlacementFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
 
 /** The cluster state that all controllers share. */
-export interface World extends Omit<Bookkeeping, 'close'> {
+export interface World extends Omit<PlacementAccounting, 'close'> {
   readonly informers: ControllerInformers;
   readonly references: References;
-  readonly findPlace: FindPlace;
+  readonly findPlace: FindPlacement;
   readonly indexes: Indexes;
-  readonly claims: Claims;
+  readonly claims: AllocationRegistry;
   readonly database: DatabaseView;
   readonly settings: () => ClusterSettings;
   /** The members that have to provide pools, networks, zones and images now. Witnesses never do. */
@@ -38,7 +38,7 @@ export function createWorld(
   compile: CompileExpression,
 ): World {
   const references = createReferences(informers);
-  const books = createBookkeeping(informers, references);
+  const books = createPlacementAccounting(informers, references);
   const indexes = createIndexes(informers);
   const held = followClaims(informers);
   return {
@@ -48,7 +48,7 @@ export function createWorld(
     database,
     references,
     ...books,
-    findPlace: createPlaceFinder({ ...books, informers, references }, compile),
+    findPlace: createPlacementFinder({ ...books, informers, references }, compile),
     close() {
       books.close();
       held.close();
@@ -66,7 +66,7 @@ export function createWorld(
 
 /** Keeps the claims in sync with the caches. A network's key has no slash, so it never collides with a port's. */
 function followClaims({ networks, networkPorts }: ControllerInformers) {
-  const claims = new Claims();
+  const claims = new AllocationRegistry();
   const follow = <T extends KubernetesObject>(
     informer: Informer<T>,
     claimsOf: (object: T) => readonly Claim[],

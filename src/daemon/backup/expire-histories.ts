@@ -9,7 +9,7 @@ import { createRecordStore } from '../../hostagent/record-store.ts';
 import { locatePool } from '../../hostagent/storage/locate-pool.ts';
 import type { PoolRecord } from '../../hostagent/storage/pool-agent.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { DiskHistory } from './disk-history.ts';
+import { DiskBackupHistory } from './disk-backup-history.ts';
 
 interface ExpiryDeps {
   readonly clusterApi: Pick<ClusterApi, 'get'>;
@@ -26,7 +26,7 @@ export async function expireHistories(deps: ExpiryDeps, signal: AbortSignal): Pr
     await deps.clock.sleep(everyMs, signal);
     const host = deps.findHost();
     if (host === undefined) continue;
-    for (const history of await DiskHistory.list(host.places.restic))
+    for (const history of await DiskBackupHistory.list(host.places.restic))
       await expire(deps, host, history, signal).catch((error: unknown) => {
         signal.throwIfAborted();
         deps.logger.warn({ reason: describeError(error) }, 'cannot remove the baseline of a backup');
@@ -37,7 +37,7 @@ export async function expireHistories(deps: ExpiryDeps, signal: AbortSignal): Pr
 async function expire(
   { clock, clusterApi }: ExpiryDeps,
   host: Host,
-  history: DiskHistory,
+  history: DiskBackupHistory,
   signal: AbortSignal,
 ): Promise<void> {
   const last = await history.read();

@@ -1,4 +1,4 @@
-import { restoreExtra } from '../../api/cluster/backup.ts';
+import { restoreUserExtraKey } from '../../api/cluster/backup.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
@@ -8,13 +8,13 @@ import { reconcileRestores, type RestoreDeps } from '../../restore/reconcile-res
 import { oneAtATime } from '../../base/keyed-mutex.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { describePlaces } from '../../hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../hostagent/host-agent-paths.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';
 import { packStore } from './backup-route.ts';
 import { readNamespaces } from './read-namespaces.ts';
-import { readStagingBytes } from './read-staging-bytes.ts';
+import { readDataDirFreeBytes } from './read-data-dir-free-bytes.ts';
 
 export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member' | 'resolvePath'> {
   readonly context: MemberContext;
@@ -47,7 +47,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     events,
     clock,
     random,
-    workDirectory: describePlaces(context.dataDir.root).restic,
+    workDirectory: buildHostAgentPaths(context.dataDir.root).restic,
     probeDirectory: createDirectoryProbe(clock),
     resolvePath: deps.resolvePath,
     logger: context.logger.child({ part: 'backups' }),
@@ -62,9 +62,9 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     memberName,
     endpointAs: (user) => ({
       ...endpoint,
-      connectInside: () => deps.connectInside({ ...user, extra: { [restoreExtra]: ['true'] } }),
+      connectInside: () => deps.connectInside({ ...user, extra: { [restoreUserExtraKey]: ['true'] } }),
     }),
-    readStagingBytes: (name, until) => readStagingBytes(findEndpoint(name), until),
+    readStagingBytes: (name, until) => readDataDirFreeBytes(findEndpoint(name), until),
   };
   await Promise.all([
     reconcileRestores(restoreDeps, signal),

@@ -6,10 +6,10 @@ import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import { BackupDirectory } from '../../backup/backup-directory.ts';
-import type { BackupLabel } from '../../backup/backup-index.ts';
-import type { SendingStatus, DiskWarning } from '../../backup/backup-writer.ts';
+import type { BackupHeader } from '../../backup/backup-index.ts';
+import type { DiskBackupStatusLine, DiskWarning } from '../../backup/backup-writer.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
-import { openPlace, type PlaceDeps } from '../../backup/open-place.ts';
+import { openBackupDestination, type DestinationDeps } from '../../backup/open-backup-destination.ts';
 import { findRestic } from '../../backup/restic/launch-restic.ts';
 import { Repository } from '../../backup/restic/repository.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -20,7 +20,7 @@ import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import type { Host } from '../../hostagent/host.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { requireStarted, type ServingDeps } from '../../subresources/forward-request.ts';
-import { saveOwnDisk } from './save-own-disk.ts';
+import { backUpLocalSnapshot } from './back-up-local-snapshot.ts';
 
 export interface SendingDeps extends ServingDeps<{ readonly host: Host }> {
   /** Authenticates as a controller, which may read the schedule's Secrets. */
@@ -65,7 +65,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
         throw apiError('Conflict', describeError(error));
       });
       response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
-      const send = (status: SendingStatus): void => void response.write(`${JSON.stringify(status)}\n`);
+      const send = (status: DiskBackupStatusLine): void => void response.write(`${JSON.stringify(status)}\n`);
       const progress = { sizeBytes: 0, totalBytes: 0, sentMs: clock.monotonicMs() };
       const onProgress = (sizeBytes = progress.sizeBytes, totalBytes = progress.totalBytes): void => {
         Object.assign(progress, { sizeBytes, totalBytes });
@@ -76,7 +76,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
       try {
         const order = { label, repository, warn: (warning: DiskWarning) => send({ warning }) };
         send({
-          saved: await saveOwnDisk({ clock, clusterApi, host }, snapshot, order, { signal, onProgress }),
+          saved: await backUpLocalSnapshot({ clock, clusterApi, host }, snapshot, order, { signal, onProgress }),
         });
       } catch (error) {
         send({ failure: describeError(error) });
@@ -88,16 +88,16 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
 
 /** Finds the running backup. Its label has a random name, so finding it proves that this host sees the schedule's storage. */
 async function reachBackup(
-  deps: PlaceDeps,
+  deps: DestinationDeps,
   name: string,
   workDirectory: string,
   signal: AbortSignal,
-): Promise<{ readonly label: BackupLabel; readonly repository: Repository }> {
+): Promise<{ readonly label: BackupHeader; readonly repository: Repository }> {
   await findRestic();
   const schedule = await deps.clusterApi.get(backupSchedules, { name }, signal);
   const id = schedule?.status?.running?.id;
   if (schedule === undefined || id === undefined) throw new Error(`schedule ${name} is not running`);
-  const place = { ...(await openPlace(deps, schedule, signal)), workDirectory };
+  const place = { ...(await openBackupDestination(deps, schedule, signal)), workDirectory };
   const directory = new BackupDirectory(place.backupStore, id);
   const label = await directory.readLabel(signal);
   if (label?.repository === undefined)

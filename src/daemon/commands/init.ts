@@ -9,7 +9,7 @@ import { writeMember } from '../../membership/files/write-member.ts';
 import { createAuthority, signMemberCertificate } from '../../membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../membership/pki/keys.ts';
 import { report } from '../report.ts';
-import { describeListening, prepareMember, type PrepareFlags } from './prepare.ts';
+import { listenFlagsToConfig, prepareMember, type PrepareFlags } from './prepare.ts';
 
 export interface InitFlags extends PrepareFlags {
   readonly name: string;
@@ -43,7 +43,7 @@ async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<vo
     name,
     address,
     isNewCluster: true as const,
-    ...describeListening(flags),
+    ...listenFlagsToConfig(flags),
     ...(poolSource === undefined ? {} : { poolSource }),
     ...(poolSpec === undefined ? {} : { poolSpec }),
   };

@@ -6,7 +6,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
-import { lookUpQuestions } from '../../membership/client/find-reachable-member.ts';
+import { fetchMemberConfigQuestions } from '../../membership/client/find-reachable-member.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { replaceFile } from '../../base/replace-file.ts';
@@ -15,7 +15,7 @@ import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 import { report } from '../report.ts';
-import { describeListening, prepareMember, type PrepareFlags } from './prepare.ts';
+import { listenFlagsToConfig, prepareMember, type PrepareFlags } from './prepare.ts';
 
 export interface JoinFlags extends PrepareFlags {
   readonly token: string;
@@ -37,10 +37,10 @@ export async function joinMember(flags: JoinFlags): Promise<void> {
 }
 
 /** Prints as JSON the keys that `--member-config` accepts. Does not join, and writes nothing. */
-export async function printQuestions(flags: JoinFlags): Promise<void> {
+export async function printMemberConfigKeys(flags: JoinFlags): Promise<void> {
   const token = await readToken(flags);
   const keyPem = await findKey(describeDataDir(flags.dataDir));
-  const memberConfig = await lookUpQuestions(
+  const memberConfig = await fetchMemberConfigQuestions(
     { token, address: flags.address, keyPem, report: console.error },
     systemClock,
   );
@@ -65,7 +65,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     );
     const name = token.serverName;
     await writePeersFile(dataDir.peers, peers);
-    const config = { clusterId, id, name, address, ...describeListening(flags) };
+    const config = { clusterId, id, name, address, ...listenFlagsToConfig(flags) };
     const made = { config, authority, member: { certPem, keyPem } };
     await writeMember(dataDir, exchange === undefined ? made : { ...made, exchange }, systemClock);
     report(`joined cluster ${clusterId} as ${name}`);

@@ -1,5 +1,5 @@
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
-import { findUserProblem } from '../../base/find-user-problem.ts';
+import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import { isWildcard, requireAddress } from '../../membership/client/address.ts';
 import { readConfig, type MemberConfig } from '../../membership/files/config.ts';
@@ -19,7 +19,7 @@ export interface PrepareFlags {
 }
 
 /** Converts the listen flags to fields of the member's configuration. */
-export function describeListening({
+export function listenFlagsToConfig({
   listen,
   clientAddress = [],
 }: PrepareFlags): Pick<MemberConfig, 'clientAddresses' | 'listen'> {
@@ -40,7 +40,7 @@ export async function prepareMember(
   options: PrepareOptions,
   make: (dataDir: DataDir) => Promise<void>,
 ): Promise<void> {
-  const userProblem = drivers === 'real' ? findUserProblem('musterd') : undefined;
+  const userProblem = drivers === 'real' ? findNonRootUserProblem('musterd') : undefined;
   if (userProblem !== undefined) throw new OperatorError(userProblem);
   if (isWildcard(requireAddress(address).host)) {
     throw new OperatorError(

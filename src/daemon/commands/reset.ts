@@ -24,7 +24,7 @@ export interface ResetFlags {
 const resetLimitMs = 300_000;
 
 /** After a graceful removal, resets the host to its state before it joined. Returns the error to exit with. */
-export async function resetReleased(flags: ResetFlags, expelled: MemberRemovedError): Promise<Error> {
+export async function resetHostAfterRemoval(flags: ResetFlags, expelled: MemberRemovedError): Promise<Error> {
   const dataDir = describeDataDir(flags.dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' }).child({ part: 'reset' });
   try {

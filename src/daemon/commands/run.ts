@@ -9,8 +9,8 @@ import type { DriverFamily } from '../../hostagent/host.ts';
 import { requireConfig } from '../../membership/files/config.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
-import { completeIdentity } from '../../membership/files/complete-identity.ts';
-import { adoptName } from '../../membership/renaming/adopt-name.ts';
+import { ensureControllerCertificate } from '../../membership/files/ensure-controller-certificate.ts';
+import { applyNewMemberName } from '../../membership/renaming/apply-new-member-name.ts';
 import { readIdentity } from '../../membership/files/member-identity.ts';
 import { linuxPlatform } from '../run/linux-platform.ts';
 import { findReleasePaths } from '../run/paths.ts';
@@ -77,7 +77,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   const written = await requireConfig(dataDir);
   const version = readVersion();
   const logger = root.child({ member: written.name });
-  await completeIdentity(dataDir, written.name, systemClock);
+  await ensureControllerCertificate(dataDir, written.name, systemClock);
   const identity = await readIdentity(dataDir);
   const startedMs = systemClock.monotonicMs();
   logger.info({ version, dataDir: dataDir.root, address: written.address }, 'starting');
@@ -118,7 +118,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   await member.stop();
   if (ended instanceof Error) throw ended;
   if (ended === undefined) return false;
-  const { name } = await adoptName(dataDir, { config, identity, name: ended }, systemClock);
+  const { name } = await applyNewMemberName(dataDir, { config, identity, name: ended }, systemClock);
   logger.info({ to: name }, 'restarting under a new name');
   return true;
 }

@@ -6,7 +6,7 @@ import { syncRequestAnnotation, webhookPath } from '../../api/cluster/git.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import type { ObjectName } from '../../api/resource.ts';
-import { textAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { textResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import { headerOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -30,7 +30,7 @@ export function createWebhookRoute(deps: WebhookDeps): ExtraRoute {
   return { prefix: webhookPath, isPublic: true, handle: (exchange) => answerWebhook(deps, exchange) };
 }
 
-async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Exchange): Promise<Answer> {
+async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Exchange): Promise<HttpResponse> {
   const { method, url, signal } = exchange;
   if (method !== 'POST') throw apiError('MethodNotAllowed', 'a webhook requires POST');
   const [, namespace, name] =
@@ -53,7 +53,7 @@ async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Excha
     { fieldManager: 'muster-webhook' },
     signal,
   );
-  return textAnswer(202, 'fetch scheduled\n');
+  return textResponse(202, 'fetch scheduled\n');
 }
 
 async function readToken(

@@ -9,7 +9,7 @@ import type { DataDir } from '../../membership/files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
 /** Returns the options of the audit log in the data directory. An `audit-policy.yaml` there replaces the default policy. */
-export async function describeAudit({ root }: Pick<DataDir, 'root'>): Promise<AuditOptions> {
+export async function buildAuditLogOptions({ root }: Pick<DataDir, 'root'>): Promise<AuditOptions> {
   const options = { path: path.join(root, 'audit', 'audit.log'), maxBytes: 10 * mebibyte, maxBackups: 5 };
   const file = path.join(root, 'audit-policy.yaml');
   try {

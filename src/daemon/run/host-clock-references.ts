@@ -3,7 +3,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { findProgram } from '../../hostagent/exec/find-program.ts';
 import { readBootId } from '../../hostagent/exec/process-identity.ts';
-import { tryMember } from '../../membership/client/post-to-member.ts';
+import { tryPostToMember } from '../../membership/client/post-to-member.ts';
 import type { ClockReferences } from '../../membership/clock/clock-references.ts';
 import { credentialsOf } from '../../membership/validity/query-membership.ts';
 
@@ -13,7 +13,7 @@ export const hostClockReferences: ClockReferences = {
   // Every release dates each response, even a refusal, by its host's clock.
   askPeer: async (peer, identity, signal) =>
     (
-      await tryMember(
+      await tryPostToMember(
         { address: peer.address, path: '/livez' },
         credentialsOf(identity, [peer]),
         limits,

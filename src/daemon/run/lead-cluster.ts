@@ -16,27 +16,27 @@ import { reconcileRepositories } from '../../manifests/git/reconcile-repositorie
 import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
 import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
-import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
+import { createCaRotationControl } from '../../membership/authority/authority-control.ts';
 import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
 import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
-import { createEssentialObjects, createGivenPool } from '../../membership/founding/essential-objects.ts';
+import { createEssentialObjects, createPoolFromInitOptions } from '../../membership/founding/essential-objects.ts';
 import { reconcileEssentials } from '../../membership/founding/reconcile-essentials.ts';
 import { revokeJoinTokens } from '../../membership/joining/sweep-tokens.ts';
 import { reconcileLinks } from '../../membership/links/reconcile-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
-import { runBetweenRenamings } from '../../membership/renaming/run-under-one-name.ts';
+import { runUnlessRenaming } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { runBackups } from '../backup/run-backups.ts';
-import { keepDefinitions } from './keep-definitions.ts';
+import { createCrdDirectorySync } from './create-crd-directory-sync.ts';
 import type { MemberContext } from './member-context.ts';
-import { openClusters } from './open-clusters.ts';
+import { openTransferClients } from './open-transfer-clients.ts';
 import { runTogether } from './run-together.ts';
-import type { Run } from './supervise.ts';
+import type { SupervisedTask } from './supervise.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { requesterHeader } from '../../api/names.ts';
 
@@ -68,7 +68,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const { authority } = context.identity;
   const { peers } = membership;
   using clusterApi = createClusterApi({ ...endpoint, extraHeaders: leaderHeaders(term) });
-  using clusters = openClusters(endpoint, term);
+  using clusters = openTransferClients(endpoint, term);
   const common = { clusterApi, store, peers, clock, random, logger: context.logger };
   const connectAs = (user: string): ClusterApiConnection =>
     createClusterApi({
@@ -88,10 +88,10 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     formerLeaders?.values().every((name) => isWitness(viewStore(store).get(members, { name }))) === true;
   if (!isColdStart)
     await clock.sleep(Math.min(countMembers() * headStartMs.perMember, headStartMs.max), signal);
-  const syncDefinitions = keepDefinitions({ ...common, featureLevel: featureLevels.newest }, paths.crds);
+  const syncDefinitions = createCrdDirectorySync({ ...common, featureLevel: featureLevels.newest }, paths.crds);
   await syncDefinitions(signal);
   await createEssentialObjects(clusterApi, peers, signal);
-  await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);
+  await createPoolFromInitOptions(clusterApi, { dataDir, logger: context.logger }, signal);
   // Informers from an earlier term are still running, and starting them again has no effect.
   for (const informer of Object.values<Startable>({ ...informers })) informer.start(deps.signal);
 
@@ -117,15 +117,15 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
         }),
       ovnSigner,
       runHook: deps.runHook,
-      authority: createAuthorityControl(record, { peers, term, clock }),
+      authority: createCaRotationControl(record, { peers, term, clock }),
       logger: context.logger.child({ part: 'controllers' }),
     }).run(until);
   const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
   const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
   const dnsHook = openDnsHook(dataDir.root, deps.runHook);
-  const loops: Record<keyof typeof leaderLoops, Run> = {
+  const loops: Record<keyof typeof leaderLoops, SupervisedTask> = {
     leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
-    controllers: (until) => runBetweenRenamings({ ...common, members: informers.members }, control, until),
+    controllers: (until) => runUnlessRenaming({ ...common, members: informers.members }, control, until),
     defaultManifests: (until) =>
       reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
     clusterLinks: (until) =>

@@ -2,7 +2,7 @@ import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
-import { tryStore } from '../backup/try-store.ts';
+import { verifyDatabaseBackup } from '../backup/verify-database-backup.ts';
 import { openHost } from '../open-host.ts';
 import { hostClockReferences } from './host-clock-references.ts';
 import { openLxdSocket } from './lxd-socket.ts';
@@ -20,7 +20,7 @@ export const linuxPlatform: Platform = {
   openGit: createGitFetcher,
   openHost,
   openLxdSocket,
-  tryStore,
+  tryStore: verifyDatabaseBackup,
   useProxySettings,
   clockReferences: hostClockReferences,
 };

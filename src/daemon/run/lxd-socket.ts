@@ -46,7 +46,7 @@ export async function openLxdSocket(
   if (group === undefined) return;
   await chown(file, -1, await findGroupId(group));
   await chmod(file, 0o660);
-  // Any user can already traverse the data directory without listing it, because containers must (`makePlaces`).
+  // Any user can already traverse the data directory without listing it, because containers must (`createAgentDirectories`).
   await chmod(directory, 0o711);
 }
 

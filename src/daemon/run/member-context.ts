@@ -8,7 +8,7 @@ import type { CommandRunner } from '../../hostagent/exec/command.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import type { ClockReferences } from '../../membership/clock/clock-references.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
-import type { tryStore } from '../backup/try-store.ts';
+import type { verifyDatabaseBackup } from '../backup/verify-database-backup.ts';
 import type { openHost } from '../open-host.ts';
 import type { openLxdSocket } from './lxd-socket.ts';
 import type { ReleasePaths } from './paths.ts';
@@ -31,7 +31,7 @@ export interface Platform {
   readonly openGit: (commands: CommandRunner, directory: string) => GitFetcher;
   readonly openHost: typeof openHost;
   readonly openLxdSocket: typeof openLxdSocket;
-  readonly tryStore: typeof tryStore;
+  readonly tryStore: typeof verifyDatabaseBackup;
   readonly useProxySettings: typeof useProxySettings;
   readonly clockReferences: ClockReferences;
 }

@@ -17,12 +17,12 @@ import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import { runHostAgent } from '../../hostagent/agent.ts';
-import { holdTables } from '../../hostagent/drift/hold-tables.ts';
+import { enforceSavedNftTables } from '../../hostagent/drift/enforce-saved-nft-tables.ts';
 import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
 import { createHostPaths, type ResolvePath } from '../../hostagent/host-paths.ts';
-import { describePlaces } from '../../hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../hostagent/host-agent-paths.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import type { Host } from '../../hostagent/host.ts';
 import { isHostShuttingDown } from '../../hostagent/shutdown/is-host-shutting-down.ts';
@@ -33,10 +33,10 @@ import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
-import { askLinked, linkEndpoint } from '../../runtime/link-connection.ts';
-import { stopInTime } from '../../runtime/stop-in-time.ts';
+import { getFromLinkedCluster, linkEndpoint } from '../../runtime/link-connection.ts';
+import { awaitWithAbortGracePeriod } from '../../runtime/await-with-abort-grace-period.ts';
 import { createEventRecorder, eventDelayMs, type EventRecorder } from '../../runtime/record-event.ts';
-import { createAskMember } from '../../subresources/ask-member.ts';
+import { createMemberRequester } from '../../subresources/ask-member.ts';
 import { createMemberResources } from '../../subresources/member-resources.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
 import { createUsageReader, recordHistory, type UsageReader } from '../../subresources/read-usage.ts';
@@ -53,7 +53,7 @@ import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
 import { createTrashContent } from '../../subresources/trash-content.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
-import { createStatusGate, type StatusGate } from './status-gate.ts';
+import { createStaleStatusReadBarrier, type StaleStatusReadBarrier } from './stale-status-read-barrier.ts';
 import { resourcePath } from '../../api/resource.ts';
 
 export interface HostAgentDeps {
@@ -72,8 +72,8 @@ export interface HostAgentPart {
   /** For subresources that need more than the host. */
   readonly serving: ServingDeps<{ readonly host: Host }>;
   readonly usage: UsageReader;
-  readonly askMember: ReturnType<typeof createAskMember>;
-  readonly awaitInstanceStatus: StatusGate['pass'];
+  readonly askMember: ReturnType<typeof createMemberRequester>;
+  readonly awaitInstanceStatus: StaleStatusReadBarrier['pass'];
   /** Returns the last known pools. */
   listPools(): readonly StoragePool[];
   /** Reconciles this host until the signal aborts. Instances keep running. */
@@ -112,7 +112,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       dataDir: context.dataDir.root,
     }),
   );
-  const gate = createStatusGate(context.clock);
+  const gate = createStaleStatusReadBarrier(context.clock);
   const stopping = new AbortController();
   const uploads = createUploads(context.clock);
   const findSurroundings = (): ForwardingContext | undefined => held.surroundings;
@@ -133,7 +133,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     serving,
     usage,
     awaitInstanceStatus: gate.pass,
-    askMember: createAskMember({ clock: context.clock, find: findSurroundings }),
+    askMember: createMemberRequester({ clock: context.clock, find: findSurroundings }),
     listPools: () => held.pools?.list() ?? [],
     subresources: [
       createImageContent({
@@ -147,7 +147,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       ...createExportImport({
         ...serving,
         logger: context.logger,
-        spoolDirectory: describePlaces(context.dataDir.root).images,
+        spoolDirectory: buildHostAgentPaths(context.dataDir.root).images,
       }),
       createRemoteImages(context.clock),
       createNetworkState(serving),
@@ -183,7 +183,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const connected = new AbortController();
       const holding =
         host.hasKernel &&
-        holdTables({ ...context, commands: broker }, AbortSignal.any([either, connected.signal]));
+        enforceSavedNftTables({ ...context, commands: broker }, AbortSignal.any([either, connected.signal]));
       const onSynced = async (): Promise<void> => {
         connected.abort();
         await holding;
@@ -212,8 +212,8 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       ]);
       await held.work;
     },
-    git: platform.openGit(broker, describePlaces(context.dataDir.root).git),
-    resolvePath: createHostPaths(broker, describePlaces(context.dataDir.root).grants).resolve,
+    git: platform.openGit(broker, buildHostAgentPaths(context.dataDir.root).git),
+    resolvePath: createHostPaths(broker, buildHostAgentPaths(context.dataDir.root).grants).resolve,
     runHook: (...asked) => runHook(broker, ...asked),
     async announceShutdown() {
       const { clock, config, logger } = context;
@@ -222,7 +222,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       try {
         if (!(await isHealingOn(deps.clusterApi, clock))) return;
         stopping.abort(new Error('this member is shutting down'));
-        await stopInTime(work, { part: 'host agent', clock, logger }, stopping.signal);
+        await awaitWithAbortGracePeriod(work, { part: 'host agent', clock, logger }, stopping.signal);
         await announceShutdown({
           clock,
           clusterApi: deps.clusterApi,
@@ -240,7 +240,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const { work = Promise.resolve() } = held;
       // Instances outlive musterd, so they may be running even if a newly started agent has not opened the host yet.
       const host = await open();
-      await stopInTime(work, { part: 'host agent', clock, logger }, stopping.signal).catch(() => undefined);
+      await awaitWithAbortGracePeriod(work, { part: 'host agent', clock, logger }, stopping.signal).catch(() => undefined);
       await shutDownHost({ host, clock, logger });
     },
     close: () => {
@@ -320,7 +320,7 @@ async function runAgent(
       openRemoteSource(findEndpoint({ endpoint, peers }, member), resource, object),
     openLinkedSource: (link, resource, metadata) =>
       openRemoteSource(linkEndpoint(endpoint, link), resource, { metadata }),
-    askLinked: (link, path) => askLinked(endpoint, link, path, clock),
+    askLinked: (link, path) => getFromLinkedCluster(endpoint, link, path, clock),
     isReady: (until) => answers(readiness, '/readyz', clock, until),
     confirmRunning: ({ metadata }, until) =>
       answers(readiness, `${resourcePath(instances, metadata)}/state`, clock, until).catch(() => false),

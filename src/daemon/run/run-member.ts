@@ -23,7 +23,7 @@ import type { MemberClock } from '../../membership/clock/member-clock.ts';
 import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.ts';
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { isMemberOf } from '../../membership/pki/is-member-of.ts';
-import { runUnderOwnName } from '../../membership/renaming/run-under-one-name.ts';
+import { runWhileNameIsCurrent } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
@@ -32,15 +32,15 @@ import { createEventRecorder } from '../../runtime/record-event.ts';
 import { expireHistories } from '../backup/expire-histories.ts';
 import { runBackups } from '../backup/run-backups.ts';
 import { applyOwnManifests } from './apply-own-manifests.ts';
-import { followLevel } from './follow-level.ts';
-import { followSelf } from './follow-self.ts';
+import { migrateOnFeatureLevelRise } from './migrate-on-feature-level-rise.ts';
+import { reconcileNameAndAddresses } from './reconcile-name-and-addresses.ts';
 import { leadCluster } from './lead-cluster.ts';
 import type { MemberContext } from './member-context.ts';
 import { openHostAgent, type HostAgentPart } from './open-host-agent.ts';
 import { readProxySettings } from './read-proxy-settings.ts';
 import { serveApi } from './serve-api.ts';
 import { serveLxd } from './serve-lxd.ts';
-import { superviseAll, type Run } from './supervise.ts';
+import { superviseAll, type SupervisedTask } from './supervise.ts';
 
 export interface RunningMember {
   readonly port: number;
@@ -111,7 +111,7 @@ export async function startMember(given: MemberContext): Promise<RunningMember> 
     stopping.abort(new Error('this member is shutting down'));
     await work;
   };
-  const renaming = followSelf({ ...own, consensus, agentApi, stopWork }, following.signal);
+  const renaming = reconcileNameAndAddresses({ ...own, consensus, agentApi, stopWork }, following.signal);
   starting.defer(async () => {
     following.abort(new Error('this member is shutting down'));
     await Promise.all([stopWork(), renaming]);
@@ -162,7 +162,7 @@ interface PartsDeps extends CertificatesDeps {
 }
 
 /** Returns the loops that every member runs. */
-function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof memberLoops, Run> {
+function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof memberLoops, SupervisedTask> {
   const { context, consensus, record, hostAgent, agentApi, agentEndpoint, endpoint, clusterApi } = deps;
   const { config, clock, random, logger } = context;
   const { store, membership, disk, reports } = consensus;
@@ -193,9 +193,9 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     git: hostAgent.git,
   };
   const underOwnName =
-    (run: Run): Run =>
+    (run: SupervisedTask): SupervisedTask =>
     (until) =>
-      runUnderOwnName({ peers, self: { id: config.id, name: config.name }, clock }, run, until);
+      runWhileNameIsCurrent({ peers, self: { id: config.id, name: config.name }, clock }, run, until);
   return {
     events: (until) => events.run(until),
     'host agent': underOwnName((until) =>
@@ -217,7 +217,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
       ),
     certificates: (until) => reconcileCertificates({ ...deps, clockChanges: clock }, until),
     acme: underOwnName((until) => serveAcme(deps, until)),
-    'data directory': (until) => followLevel(context, store, until),
+    'data directory': (until) => migrateOnFeatureLevelRise(context, store, until),
     authority: (until) => followRotation(deps, until),
     manifests: underOwnName((until) =>
       applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),

@@ -6,10 +6,10 @@ import { createLinks } from '../../apiserver/authn/links.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { describeDisk, type DiskReport } from '../../consensus/space/disk-level.ts';
-import { createReachRoute } from '../../membership/addresses/reach-route.ts';
+import { createReachabilityRoute } from '../../membership/addresses/reach-route.ts';
 import { createNameResolver } from '../../membership/addresses/resolve-names.ts';
 import { createAuthorityRoutes } from '../../membership/authority/authority-routes.ts';
-import { describeShown } from '../../membership/authority/shown-identity.ts';
+import { buildServedTlsIdentity } from '../../membership/authority/served-tls-identity.ts';
 import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { createJoinRoute } from '../../membership/joining/join-route.ts';
 import { createLinkProxy } from '../../membership/links/link-proxy.ts';
@@ -28,7 +28,7 @@ import { formatUsage } from '../../subresources/metrics/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
 import { createOwnDiskSender } from '../backup/send-own-disk.ts';
 import { createWebhookRoute } from '../git/webhook-route.ts';
-import { describeAudit } from './audit-options.ts';
+import { buildAuditLogOptions } from './audit-options.ts';
 import type { MemberContext } from './member-context.ts';
 import type { HostAgentPart } from './open-host-agent.ts';
 import { findReleasePaths } from './paths.ts';
@@ -88,7 +88,7 @@ export async function serveApi(
     logger: context.logger,
     version,
     memberName,
-    ...(await describeShown(identity, { name: memberName, certPem: member.certPem }, clock)),
+    ...(await buildServedTlsIdentity(identity, { name: memberName, certPem: member.certPem }, clock)),
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
@@ -107,7 +107,7 @@ export async function serveApi(
       formatReplicators(viewStore(store).list(replicators), clock.now()) +
       (store.readStatistics().isLeading ? formatCluster(viewStore(store), clock.now()) : ''),
     extraRoutes: [
-      createReachRoute(deps),
+      createReachabilityRoute(deps),
       createJoinRoute(deps),
       createTrustRoute(deps),
       createLinkRoute({ ...deps, links }),
@@ -117,7 +117,7 @@ export async function serveApi(
       ...createMembershipRoutes(deps),
       ...createAuthorityRoutes(deps),
     ],
-    audit: await describeAudit(context.dataDir),
+    audit: await buildAuditLogOptions(context.dataDir),
     otherMembers: { listNames: () => peers.list().map(({ name }) => name), ask: hostAgent.askMember },
     healthChecks: { disk: () => checkDisk(consensus.disk.report), release: checkRelease },
     findBlock: checkRelease,

@@ -26,12 +26,12 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import type { Caller, HttpsFacts, ServerFacts } from '../../lxd-api/call.ts';
 import type { LxdApi } from '../../lxd-api/create-lxd-api.ts';
-import { followPinned } from '../../membership/certificates/follow-pinned.ts';
+import { followPinnedCertificate } from '../../membership/certificates/follow-pinned-certificate.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { redeemTrustToken, addTrustedClient } from '../../runtime/trusted-clients.ts';
 import type { MemberContext } from './member-context.ts';
 import { createPasswordCheck } from '../../membership/trust/password-check.ts';
-import { listUngranted } from '../../api/instance/automatic-grants.ts';
+import { listUngrantedHostAccess } from '../../api/instance/automatic-grants.ts';
 
 export interface ServeLxdDeps {
   readonly context: MemberContext;
@@ -69,7 +69,7 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
       const beside = list(profiles).filter(
         ({ metadata }) => metadata.namespace === instance.metadata.namespace,
       );
-      return listUngranted(get(clusters, { name: clusterName }), instance, beside).length === 0;
+      return listUngrantedHostAccess(get(clusters, { name: clusterName }), instance, beside).length === 0;
     },
     listGrantingNamespaces: () =>
       viewStore(deps.store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.grantIn ?? [],
@@ -115,7 +115,7 @@ function serveHttps(
 ): ServerFacts['describeHttps'] {
   const { context, apiServer, store } = deps;
   let isEnabled = false;
-  const pinned = followPinned(context, apiServer, () => isEnabled);
+  const pinned = followPinnedCertificate(context, apiServer, () => isEnabled);
   const readSetting = (): void => {
     const wasEnabled = isEnabled;
     isEnabled = viewStore(store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.https === true;

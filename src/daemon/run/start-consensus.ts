@@ -11,7 +11,7 @@ import type { RoleSource } from '../../consensus/membership/assigned-roles.ts';
 import { writeConfig } from '../../membership/files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { MemberContext } from './member-context.ts';
-import { chooseListen } from '../../membership/addresses/choose-listen.ts';
+import { chooseListenAddress } from '../../membership/addresses/choose-listen-address.ts';
 
 // Still written on a full disk: Members, on which the leader bases its decisions, and Events, which report the problem.
 const keptPrefixes = { vital: [prefixOf(members)], telling: [eventPrefix] };
@@ -31,7 +31,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       dataDir: dataDir.root,
       self: { id, name, address, publicKeySha256, failureDomain: 0 },
       tls: member,
-      listen: chooseListen(config),
+      listen: chooseListenAddress(config),
       initialPeers: [],
       bootstrap: isNewCluster,
       helperPath: paths.helper,

@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NetworkStatusMember } from '../../api/generated/network.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { BgpSpeaker } from './bgp-speaker.ts';
-import type { BgpWorld } from './list-announcements.ts';
+import type { AnnouncementInputs } from './list-announcements.ts';
 import { listPeers, planSpeaker, type SpeakerPlan } from './plan-speaker.ts';
 
 type Sessions = NonNullable<NetworkStatusMember['bgpPeers']>;
 
 export interface BgpAgentDeps {
   readonly speaker: Pick<BgpSpeaker, 'keep' | 'remove'>;
-  readonly readWorld: () => BgpWorld;
+  readonly readWorld: () => AnnouncementInputs;
   readonly readPasswords: (signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
   /** Called when `sessionsOf` changes for that network. */
   readonly onChange: (network: string) => void;
@@ -36,9 +36,9 @@ export class BgpAgent {
 
   async reconcile(signal: AbortSignal): Promise<WorkResult | undefined> {
     const world = this.#deps.readWorld();
-    const peersOf = (network: BgpWorld['networks'][number]) => listPeers(network, world.memberName);
+    const peersOf = (network: AnnouncementInputs['networks'][number]) => listPeers(network, world.memberName);
     const speaking = world.networks.filter(
-      (one) => peersOf(one).length > 0 && isCreatedOn(one, world.memberName),
+      (one) => peersOf(one).length > 0 && isCreatedOnMember(one, world.memberName),
     );
     const needsPasswords = speaking.flatMap(peersOf).some(({ passwordKey }) => passwordKey !== undefined);
     const plan = planSpeaker(speaking, world, needsPasswords ? await this.#readPasswords(signal) : {});

@@ -13,7 +13,7 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import type { HostPlaces } from '../host-places.ts';
+import type { HostAgentPaths } from '../host-agent-paths.ts';
 import type { SpeakerSpec } from './plan-speaker.ts';
 import { renderSpeaker, type Setting } from './render-speaker.ts';
 
@@ -90,7 +90,7 @@ export class BgpSpeaker {
   readonly #deps: BgpSpeakerDeps;
   readonly #service: Service;
 
-  constructor(commands: CommandRunner, clock: Clock, { bgp, records }: Pick<HostPlaces, 'bgp' | 'records'>) {
+  constructor(commands: CommandRunner, clock: Clock, { bgp, records }: Pick<HostAgentPaths, 'bgp' | 'records'>) {
     this.#deps = { commands, clock, directory: bgp, recordPath: join(records, 'bgp.json') };
     const pidFile = join(bgp, 'bgpd.pid');
     this.#service = { program: 'bgpd', pidFile, mark: `--pid_file=${pidFile}` };

@@ -1,7 +1,7 @@
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network/network.ts';
-import { isServed } from '../../api/policy/forwards.ts';
+import { isForwardActive } from '../../api/policy/forwards.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
 import type { NetworkHost } from '../network/driver.ts';
@@ -12,7 +12,7 @@ export interface Announcement {
   readonly nextHop?: string | undefined;
 }
 
-export interface BgpWorld {
+export interface AnnouncementInputs {
   readonly memberName: string;
   readonly isEvacuated: boolean;
   readonly networks: readonly Network[];
@@ -26,7 +26,7 @@ export interface BgpWorld {
  * networks that use it as their uplink. An evacuated member withdraws the prefixes that another member can
  * serve. A route to an instance is withdrawn when the instance leaves.
  */
-export function listAnnouncements(network: Network, world: BgpWorld): readonly Announcement[] {
+export function listAnnouncements(network: Network, world: AnnouncementInputs): readonly Announcement[] {
   const { ipv4NextHop, ipv6NextHop } =
     network.spec.members?.find(({ name }) => name === world.memberName)?.bgp ?? {};
   const own = [...(world.isEvacuated ? [] : listShared(network, world)), ...listLocal(network, world)];
@@ -53,7 +53,7 @@ function via(
   });
 }
 
-function listShared(network: Network, world: BgpWorld): readonly string[] {
+function listShared(network: Network, world: AnnouncementInputs): readonly string[] {
   const subnets = listSubnets(network, world).flatMap(({ address, hasNat, natAddress }) =>
     hasNat ? (natAddress ?? []) : address,
   );
@@ -61,7 +61,7 @@ function listShared(network: Network, world: BgpWorld): readonly string[] {
   return [...subnets, ...forwards.map(({ spec }) => spec.listenAddress)];
 }
 
-function listLocal(network: Network, world: BgpWorld): readonly string[] {
+function listLocal(network: Network, world: AnnouncementInputs): readonly string[] {
   const { bgp, type } = network.spec;
   const nics = world.listNics(network).filter(({ nic, isBarred }) => nic?.refusal === undefined && !isBarred);
   const open = spansMembers(network) ? listSubnets(network, world).filter(({ hasNat }) => !hasNat) : [];
@@ -81,7 +81,7 @@ function listLocal(network: Network, world: BgpWorld): readonly string[] {
   ];
 }
 
-function listSubnets(network: Network, { memberName }: BgpWorld) {
+function listSubnets(network: Network, { memberName }: AnnouncementInputs) {
   const { ipv4, ipv6 } = buildNetworkSpec(network, memberName);
   return [ipv4, ipv6]
     .filter((subnet) => subnet !== undefined)
@@ -89,6 +89,6 @@ function listSubnets(network: Network, { memberName }: BgpWorld) {
 }
 
 /** Tenants create forwards, so a listen address is announced only while the member actually forwards it. */
-function listForwards(network: Network, { forwards }: BgpWorld): readonly NetworkForward[] {
-  return forwards.filter((forward) => isServed(forward, network));
+function listForwards(network: Network, { forwards }: AnnouncementInputs): readonly NetworkForward[] {
+  return forwards.filter((forward) => isForwardActive(forward, network));
 }

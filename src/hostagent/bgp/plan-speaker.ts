@@ -3,7 +3,7 @@ import type { Network } from '../../api/generated/network.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
-import { listAnnouncements, type Announcement, type BgpWorld } from './list-announcements.ts';
+import { listAnnouncements, type Announcement, type AnnouncementInputs } from './list-announcements.ts';
 
 export interface Session {
   readonly address: string;
@@ -39,7 +39,7 @@ export function listPeers({ spec }: Network, memberName: string) {
  */
 export function planSpeaker(
   speaking: readonly Network[],
-  world: BgpWorld,
+  world: AnnouncementInputs,
   passwords: Readonly<Record<string, string>>,
 ): SpeakerPlan {
   const { memberName } = world;

@@ -16,8 +16,8 @@ import { createVersionReader } from '../member/program-versions.ts';
 import type { CephHost, CephKeys } from './ceph-host.ts';
 import type { Daemon, DaemonRevision } from './daemons.ts';
 import { createDiskReconciler } from './reconcile-disks.ts';
-import { describeHelper, describeMonitor } from './monitor.ts';
-import { isAtRest, readState } from './read-report.ts';
+import { describeMgrOrMds, describeMonitor } from './monitor.ts';
+import { isSafeToRestartDaemon, readState } from './read-report.ts';
 
 export interface CephAgentDeps extends AgentTools {
   readonly ceph: CephHost;
@@ -59,7 +59,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
       throw new HostError('NotSupported', 'Ceph is not installed; install the package muster-cloud');
     }
     const mayRestart = async (name: string): Promise<boolean> =>
-      cluster.status?.restart === name && readState(ceph.tools, signal).then(isAtRest, () => false);
+      cluster.status?.restart === name && readState(ceph.tools, signal).then(isSafeToRestartDaemon, () => false);
     const upkeep = { revision, mayRestart };
     const ofSeat = await reconcileSeat(pass, upkeep, signal);
     const wanted = own.filter((disk) => !released.includes(disk));
@@ -149,9 +149,9 @@ async function reconcileSeat(
   const wanted: Daemon[] = [
     describeMonitor(tools, seat, { fsid: uidOf(cluster), isFirst: !founded }, signal),
   ];
-  if (founded) wanted.push(describeHelper(tools, 'mgr', seat.name, signal));
+  if (founded) wanted.push(describeMgrOrMds(tools, 'mgr', seat.name, signal));
   if (founded && (cluster.spec.fileSystem === true || seen?.fileSystem !== undefined))
-    wanted.push(describeHelper(tools, 'mds', seat.name, signal));
+    wanted.push(describeMgrOrMds(tools, 'mds', seat.name, signal));
   const states = [];
   for (const daemon of wanted) {
     const failed = (error: unknown) => {

@@ -4,7 +4,7 @@ import { replaceFile } from '../../base/replace-file.ts';
 import { HostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
-import { placeOf, type CephTools, askCephJson } from './ceph-tools.ts';
+import { pathInCephDirectory, type CephTools, runCephCommandJson } from './ceph-tools.ts';
 import { Daemons } from './daemons.ts';
 import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';
 import { eraseOsd } from './osds.ts';
@@ -25,7 +25,7 @@ export class CephHost {
 
   /** Returns an empty string if the host belongs to no Ceph cluster. */
   readFsid(): Promise<string> {
-    return readText(placeOf(this.tools, 'fsid'));
+    return readText(pathInCephDirectory(this.tools, 'fsid'));
   }
 
   /** `name` is used only the first time: Ceph would treat a renamed host as a new one, and move data to it. */
@@ -35,7 +35,7 @@ export class CephHost {
     fetchKeys: () => Promise<CephKeys>,
   ): Promise<void> {
     const { directory } = this.tools;
-    const file = (entry: string): string => placeOf(this.tools, entry);
+    const file = (entry: string): string => pathInCephDirectory(this.tools, entry);
     const fsid = await this.readFsid();
     if (fsid !== config.fsid && (await this.#holdsData())) {
       const advice = `if its data is no longer needed, stop its daemons and remove ${directory}`;
@@ -62,20 +62,20 @@ export class CephHost {
   }
 
   async findMonitor(): Promise<string | undefined> {
-    return (await listDirectory(placeOf(this.tools, 'mon')))[0];
+    return (await listDirectory(pathInCephDirectory(this.tools, 'mon')))[0];
   }
 
   /** Removes the monitor, together with the manager and the metadata server of the same name. */
   async removeMonitor(name: string, signal: AbortSignal): Promise<void> {
     for (const kind of ['mds', 'mgr', 'mon']) {
       await this.daemons.stop(`${kind}.${name}`, signal);
-      await rm(placeOf(this.tools, kind), { recursive: true, force: true });
+      await rm(pathInCephDirectory(this.tools, kind), { recursive: true, force: true });
     }
   }
 
   /** Returns the UIDs of the CephDisks that have an OSD directory on this host. */
   async listOsds(): Promise<readonly string[]> {
-    return (await listDirectory(placeOf(this.tools, 'osd'))).filter((name) => !name.includes('.'));
+    return (await listDirectory(pathInCephDirectory(this.tools, 'osd'))).filter((name) => !name.includes('.'));
   }
 
   /** Call this while the network is still up: an OSD that notifies its monitor of the shutdown does not stall clients. */
@@ -92,7 +92,7 @@ export class CephHost {
   async #awaitOtherOsds(signal: AbortSignal): Promise<void> {
     const { clock } = this.tools;
     for (const untilMs = clock.monotonicMs() + otherOsdsMs; clock.monotonicMs() < untilMs;) {
-      const osds = await askCephJson<{ readonly num_up_osds: number }>(
+      const osds = await runCephCommandJson<{ readonly num_up_osds: number }>(
         this.tools,
         ['osd', 'stat'],
         signal,

@@ -15,7 +15,7 @@ const answerMs = 60_000;
 const formatMs = 5 * 60_000;
 
 /** Runs a `ceph` command as the administrator, and returns its output. */
-export function askCeph(
+export function runCephCommand(
   { commands, directory }: CephTools,
   words: readonly string[],
   signal: AbortSignal,
@@ -26,16 +26,16 @@ export function askCeph(
   return commands.run({ program: 'ceph', args, input: { kind: 'text', text }, ...limits }, signal);
 }
 
-export async function askCephJson<Answer>(
+export async function runCephCommandJson<Answer>(
   tools: CephTools,
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<Answer> {
-  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph's stable format
+  return JSON.parse(await runCephCommand(tools, [...words, '--format=json'], signal)) as Answer; // Ceph's stable format
 }
 
 /** Runs a Ceph program that works only on this host's files, without contacting the monitors. */
-export async function runLocally(
+export async function runOfflineCephTool(
   { commands, directory }: CephTools,
   program: string,
   args: readonly string[],
@@ -45,6 +45,6 @@ export async function runLocally(
   await commands.run({ program, args: all, timeoutMs: formatMs }, signal);
 }
 
-export function placeOf({ directory }: CephTools, ...names: readonly string[]): string {
+export function pathInCephDirectory({ directory }: CephTools, ...names: readonly string[]): string {
   return join(directory, ...names);
 }

@@ -1,13 +1,13 @@
 import { rename, rm, stat, truncate } from 'node:fs/promises';
 import type { MemberStatusCephDaemon } from '../../api/generated/member.ts';
-import { plainLine } from '../../base/plain-line.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { findProgram } from '../exec/find-program.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { sendSignal } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import { placeOf, type CephTools } from './ceph-tools.ts';
+import { pathInCephDirectory, type CephTools } from './ceph-tools.ts';
 import { configFileOf } from './format-config.ts';
 
 export interface Daemon {
@@ -67,7 +67,7 @@ export class Daemons {
 
   /** Returns the names of the daemons that were started and have not been stopped since. */
   async list(): Promise<readonly string[]> {
-    const files = await listDirectory(placeOf(this.#tools, 'run'));
+    const files = await listDirectory(pathInCephDirectory(this.#tools, 'run'));
     return files.filter((file) => file.endsWith('.pid')).map((file) => file.slice(0, -'.pid'.length));
   }
 
@@ -121,7 +121,7 @@ export class Daemons {
     const said =
       lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
     // The timestamp and thread ID are removed, so that the message stays the same across retries.
-    const words = plainLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
+    const words = sanitizeLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
     return `it exited${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
   }
 
@@ -132,7 +132,7 @@ export class Daemons {
   }
 
   #fileOf(name: string, ending: string): string {
-    return placeOf(this.#tools, 'run', `${name}.${ending}`);
+    return pathInCephDirectory(this.#tools, 'run', `${name}.${ending}`);
   }
 }
 

@@ -7,21 +7,21 @@ import { describeError } from '../../base/describe-error.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitStatus, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { askCeph, placeOf, type CephTools } from './ceph-tools.ts';
+import { runCephCommand, pathInCephDirectory, type CephTools } from './ceph-tools.ts';
 import {
-  chooseLayout,
-  listLeaving,
-  planDefaults,
+  chooseReplicationLayout,
+  listLeavingOsds,
+  planPoolDefaults,
   planNoout,
   planPools,
-  planRule,
+  planCrushRule,
   planScrubs,
   planCephCommands,
-  readLayout,
-  type Layout,
-  type Order,
+  readReplicationLayout,
+  type ReplicationLayout,
+  type CephCommandArgs,
 } from './plan.ts';
-import { isEmptied } from './osds.ts';
+import { isOsdSafeToDestroy } from './osds.ts';
 import { readState, summarize, type CephState } from './read-report.ts';
 
 export interface KeeperDeps extends AgentTools {
@@ -42,7 +42,7 @@ const scrubAgainMs = 3_600_000;
 export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   const { cephClusters, cephDisks, memberName, tools } = deps;
   const scrubbedMs = new Map<string, number>();
-  const isScrubDue = (order: Order): boolean => {
+  const isScrubDue = (order: CephCommandArgs): boolean => {
     const nowMs = deps.clock.monotonicMs();
     const isDue = nowMs - (scrubbedMs.get(order.join()) ?? -Infinity) > scrubAgainMs;
     if (isDue) scrubbedMs.set(order.join(), nowMs);
@@ -51,7 +51,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   return async (_key, signal) => {
     const cluster = cephClusters.get(cephName);
     if (cluster?.status?.keeper !== memberName || cluster.status.ending === true) return undefined;
-    if (cluster.status.founded !== true && !(await isAccessible(placeOf(tools, 'mon'))))
+    if (cluster.status.founded !== true && !(await isAccessible(pathInCephDirectory(tools, 'mon'))))
       return { recheckMs: 500 };
     const report = await look({ ...deps, isScrubDue }, cluster, signal);
     const stored = cephClusters.get(cephName);
@@ -69,7 +69,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
 }
 
 async function look(
-  deps: KeeperDeps & { readonly isScrubDue: (order: Order) => boolean },
+  deps: KeeperDeps & { readonly isScrubDue: (order: CephCommandArgs) => boolean },
   cluster: CephCluster,
   signal: AbortSignal,
 ): Promise<CephClusterStatusReport> {
@@ -84,7 +84,7 @@ async function look(
     return { ...cluster.status?.report, by, problem };
   }
   const { orders, ownsNoout } = planNoout(cluster, state);
-  const report = { by, ...summarize(state), ...readLayout(cluster), ownsNoout };
+  const report = { by, ...summarize(state), ...readReplicationLayout(cluster), ownsNoout };
   try {
     await applyChanges(deps, orders, signal);
     // The layout is reconciled first, so that a pool that is created below gets the reported layout.
@@ -104,14 +104,14 @@ async function reconcileLayout(
   cluster: CephCluster,
   state: CephState,
   signal: AbortSignal,
-): Promise<Layout | undefined> {
-  const before = readLayout(cluster);
-  const layout = chooseLayout(cluster, deps.cephDisks.list(), state);
+): Promise<ReplicationLayout | undefined> {
+  const before = readReplicationLayout(cluster);
+  const layout = chooseReplicationLayout(cluster, deps.cephDisks.list(), state);
   if (layout === undefined || isDeepStrictEqual(layout, before)) return before;
   const lookAgain = (): Promise<CephState> => readState(deps.tools, signal);
-  const rule = planRule(layout, state);
+  const rule = planCrushRule(layout, state);
   await applyChanges(deps, rule, signal);
-  await applyChanges(deps, planDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
+  await applyChanges(deps, planPoolDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
   // The state is read again, because a pool may have been created in the meantime.
   await applyChanges(deps, planPools(layout, await lookAgain(), before), signal);
   return layout;
@@ -119,19 +119,19 @@ async function reconcileLayout(
 
 /** Purges emptied OSDs once their members have stopped them. A running OSD would add itself to the map again. */
 async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
-  for (const osd of listLeaving(deps.cephDisks.list(), state.osdmap)) {
-    if (osd.isUp || !(await isEmptied(deps.tools, osd, signal))) continue;
+  for (const osd of listLeavingOsds(deps.cephDisks.list(), state.osdmap)) {
+    if (osd.isUp || !(await isOsdSafeToDestroy(deps.tools, osd, signal))) continue;
     await applyChanges(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
   }
 }
 
 async function applyChanges(
   { tools, logger }: KeeperDeps,
-  orders: readonly Order[],
+  orders: readonly CephCommandArgs[],
   signal: AbortSignal,
 ): Promise<void> {
   for (const order of orders) {
     logger.info({ order: order.join(' ') }, 'telling Ceph');
-    await askCeph(tools, order, signal);
+    await runCephCommand(tools, order, signal);
   }
 }

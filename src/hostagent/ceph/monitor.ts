@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { CephClusterStatusMonitor } from '../../api/generated/ceph-cluster.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { askCeph, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
+import { runCephCommand, pathInCephDirectory, runOfflineCephTool, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatMonitorAddress } from './format-config.ts';
 
-export interface Founding {
+export interface MonitorBootstrap {
   readonly fsid: string;
   /** False once any monitor has responded. This monitor then joins the others or waits for them. */
   readonly isFirst: boolean;
@@ -26,10 +26,10 @@ const withoutBcrypt =
 export function describeMonitor(
   tools: CephTools,
   seat: CephClusterStatusMonitor,
-  founding: Founding,
+  founding: MonitorBootstrap,
   signal: AbortSignal,
 ): Daemon {
-  const data = placeOf(tools, 'mon', seat.name);
+  const data = pathInCephDirectory(tools, 'mon', seat.name);
   const prepare = async (): Promise<void> => {
     if (!(await isAccessible(data))) await makeStore(tools, seat, founding, signal);
   };
@@ -44,19 +44,19 @@ export function describeMonitor(
 }
 
 /** Describes a manager or a metadata server. The only local state of either is its key. */
-export function describeHelper(
+export function describeMgrOrMds(
   tools: CephTools,
   kind: keyof typeof rights,
   id: string,
   signal: AbortSignal,
 ): Daemon {
-  const data = placeOf(tools, kind, id);
+  const data = pathInCephDirectory(tools, kind, id);
   const prepare = async (): Promise<void> => {
     const keyring = join(data, 'keyring');
     if (await isAccessible(keyring)) return;
     await mkdir(data, { recursive: true });
     if (kind === 'mgr') await replaceFile(join(data, 'bcrypt.py'), withoutBcrypt);
-    const entry = await askCeph(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
+    const entry = await runCephCommand(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
     await replaceFile(keyring, entry);
   };
   return { kind, id, data, environment: [`PYTHONPATH=${data}`], prepare };
@@ -66,11 +66,11 @@ export function describeHelper(
 async function makeStore(
   tools: CephTools,
   { name, address }: CephClusterStatusMonitor,
-  { fsid, isFirst }: Founding,
+  { fsid, isFirst }: MonitorBootstrap,
   signal: AbortSignal,
 ): Promise<void> {
-  const draft = placeOf(tools, 'mon.new');
-  const map = placeOf(tools, 'monmap');
+  const draft = pathInCephDirectory(tools, 'mon.new');
+  const map = pathInCephDirectory(tools, 'monmap');
   await Promise.all([draft, map].map((path) => rm(path, { recursive: true, force: true })));
   const own = ['--addv', name, formatMonitorAddress(address)];
   if (isFirst)
@@ -78,9 +78,9 @@ async function makeStore(
       { program: 'monmaptool', args: ['--create', '--fsid', fsid, ...own, map] },
       signal,
     );
-  else await askCeph(tools, ['mon', 'getmap', '--out-file', map], signal);
-  const given = ['--monmap', map, '--keyring', placeOf(tools, 'mon.keyring')];
-  await runLocally(tools, 'ceph-mon', ['--mkfs', '--id', name, '--mon-data', draft, ...given], signal);
-  await mkdir(placeOf(tools, 'mon'), { recursive: true });
-  await rename(draft, placeOf(tools, 'mon', name));
+  else await runCephCommand(tools, ['mon', 'getmap', '--out-file', map], signal);
+  const given = ['--monmap', map, '--keyring', pathInCephDirectory(tools, 'mon.keyring')];
+  await runOfflineCephTool(tools, 'ceph-mon', ['--mkfs', '--id', name, '--mon-data', draft, ...given], signal);
+  await mkdir(pathInCephDirectory(tools, 'mon'), { recursive: true });
+  await rename(draft, pathInCephDirectory(tools, 'mon', name));
 }

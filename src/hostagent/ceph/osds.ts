@@ -10,8 +10,8 @@ import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devic
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { findContent } from '../storage/backing-store.ts';
-import { askCeph, askCephJson, placeOf, runLocally, type CephTools } from './ceph-tools.ts';
+import { findDiskSignature } from '../storage/backing-store.ts';
+import { runCephCommand, runCephCommandJson, pathInCephDirectory, runOfflineCephTool, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatKeyring } from './format-config.ts';
 import type { LeavingOsd } from './plan.ts';
@@ -26,7 +26,7 @@ export async function describeOsd(
   uid: string,
   signal: AbortSignal,
 ): Promise<Daemon | undefined> {
-  const data = placeOf(tools, 'osd', uid);
+  const data = pathInCephDirectory(tools, 'osd', uid);
   const id = await readText(join(data, preparedFile));
   if (id === '') return undefined;
   const prepare = async (): Promise<void> => {
@@ -36,18 +36,18 @@ export async function describeOsd(
 }
 
 export function readOsdMap(tools: CephTools, signal: AbortSignal): Promise<OsdMap> {
-  return askCephJson(tools, ['osd', 'dump'], signal);
+  return runCephCommandJson(tools, ['osd', 'dump'], signal);
 }
 
 /** Whether Ceph currently reports that the OSD can be destroyed without losing data. */
-export async function isEmptied(
+export async function isOsdSafeToDestroy(
   tools: CephTools,
   { id, isIn, mayHoldData }: LeavingOsd,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (isIn) return false;
   try {
-    if (mayHoldData) await askCeph(tools, ['osd', 'safe-to-destroy', `osd.${id}`], signal);
+    if (mayHoldData) await runCephCommand(tools, ['osd', 'safe-to-destroy', `osd.${id}`], signal);
     return true;
   } catch (error) {
     if (isHostError(error, 'CommandFailed') && /^Error (EBUSY|EAGAIN)/m.test(error.failed?.stderrTail ?? ''))
@@ -59,7 +59,7 @@ export async function isEmptied(
 /** Formats the disk only if neither Ceph nor the CephDisk's status shows that the OSD has ever run. */
 export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: AbortSignal): Promise<void> {
   const uid = uidOf(disk);
-  const data = placeOf(tools, 'osd', uid);
+  const data = pathInCephDirectory(tools, 'osd', uid);
   const known = (await readOsdMap(tools, signal)).osds.find(({ uuid }) => uuid === uid);
   if (known === undefined && disk.status?.osd !== undefined)
     throw new HostError('NotFound', `Ceph no longer knows osd.${disk.status.osd}; delete this CephDisk`);
@@ -73,7 +73,7 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
 async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<void> {
   const device = await requireDisk(tools, uidOf(disk), disk.spec.path, signal);
   await mkdir(data, { recursive: true });
-  await runLocally(tools, 'ceph-bluestore-tool', ['prime-osd-dir', '--dev', device, '--path', data], signal);
+  await runOfflineCephTool(tools, 'ceph-bluestore-tool', ['prime-osd-dir', '--dev', device, '--path', data], signal);
   await linkDisk(data, device);
 }
 
@@ -85,7 +85,7 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
   if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
   // The disk has this OSD's label if an earlier attempt was interrupted.
   if ((await readOsdLabel(commands, path, signal)) === uid) await wipeDisk(commands, path, signal);
-  const content = await findContent(createPoolFiles(commands), path, signal);
+  const content = await findDiskSignature(createPoolFiles(commands), path, signal);
   if (content !== undefined) {
     const advice = `"muster cloud disk wipe ${disk.spec.member} ${path}" erases it`;
     throw new HostError(
@@ -95,23 +95,23 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
   }
   // The key is saved for retries, because Ceph accepts the same OSD a second time only with the same key.
   const keyFile = `${data}.key`;
-  await mkdir(placeOf(tools, 'osd'), { recursive: true });
+  await mkdir(pathInCephDirectory(tools, 'osd'), { recursive: true });
   const key = (await readText(keyFile)) || encodeCephKey(randomBytes(16));
   await replaceFile(keyFile, key);
   await rm(data, { recursive: true, force: true });
   await mkdir(data);
   await linkDisk(data, path);
   const secret = JSON.stringify({ cephx_secret: key });
-  const id = (await askCeph(tools, ['osd', 'new', uid, '--in-file', '-'], signal, secret)).trim();
+  const id = (await runCephCommand(tools, ['osd', 'new', uid, '--in-file', '-'], signal, secret)).trim();
   await replaceFile(join(data, 'keyring'), formatKeyring(`osd.${id}`, key));
   const where = ['--id', id, '--osd-uuid', uid, '--osd-data', data, '--keyfile', keyFile];
-  await runLocally(tools, 'ceph-osd', ['--mkfs', ...where], signal);
+  await runOfflineCephTool(tools, 'ceph-osd', ['--mkfs', ...where], signal);
   return id;
 }
 
 /** The daemon must be stopped first. Only a disk that is labelled with this UID is erased. */
 export async function eraseOsd(tools: CephTools, uid: string, signal: AbortSignal): Promise<void> {
-  const data = placeOf(tools, 'osd', uid);
+  const data = pathInCephDirectory(tools, 'osd', uid);
   const device = await findDisk(tools, uid, await readLink(data), signal);
   if (device !== undefined) await wipeDisk(tools.commands, device, signal);
   await rm(`${data}.key`, { force: true });

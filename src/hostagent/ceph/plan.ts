@@ -1,34 +1,34 @@
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
-import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/storage/ceph.ts';
+import { defaultCephReplicas, findCephDiskShortage, isMajority } from '../../api/storage/ceph.ts';
 import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
 
 /** The arguments of one `ceph` command. */
-export type Order = readonly string[];
+export type CephCommandArgs = readonly string[];
 
-export interface Layout {
+export interface ReplicationLayout {
   readonly copies: number;
   readonly failureDomain: 'Disk' | 'Member';
 }
 
 const rules = { Disk: 'muster_by_disk', Member: 'replicated_rule' };
 /** The defaults of a new Ceph cluster. */
-const firstLayout: Layout = { copies: 3, failureDomain: 'Member' };
+const firstLayout: ReplicationLayout = { copies: 3, failureDomain: 'Member' };
 const replicated = 1;
 
-export function readLayout({ status }: CephCluster): Layout | undefined {
+export function readReplicationLayout({ status }: CephCluster): ReplicationLayout | undefined {
   const { copies, failureDomain } = status?.report ?? {};
   return copies === undefined || failureDomain === undefined ? undefined : { copies, failureDomain };
 }
 
 /** Returns the most redundant layout that the working disks allow. Redundancy drops only if the spec asks for fewer copies. */
-export function chooseLayout(
+export function chooseReplicationLayout(
   cluster: CephCluster,
   disks: readonly CephDisk[],
   state: CephState,
-): Layout | undefined {
-  const before = readLayout(cluster);
+): ReplicationLayout | undefined {
+  const before = readReplicationLayout(cluster);
   const up = new Set(state.osdmap.osds.filter((osd) => osd.up === 1 && osd.in === 1).map(({ uuid }) => uuid));
   const working = disks.filter(
     ({ metadata }) => metadata.deletionTimestamp === undefined && up.has(metadata.uid ?? ''),
@@ -37,12 +37,12 @@ export function chooseLayout(
   const hosts = new Set(working.map(({ spec }) => spec.member)).size;
   const wasByMember = before?.failureDomain === 'Member';
   const possible = Math.max(before?.copies ?? 0, wasByMember ? hosts : working.length);
-  const copies = Math.min(cluster.spec.copies ?? defaultCopies, possible);
+  const copies = Math.min(cluster.spec.copies ?? defaultCephReplicas, possible);
   return { copies, failureDomain: wasByMember || (hosts > 1 && hosts >= copies) ? 'Member' : 'Disk' };
 }
 
 /** Sets the defaults for pools that are created later. */
-export function planDefaults({ copies, failureDomain }: Layout, state: CephState): readonly Order[] {
+export function planPoolDefaults({ copies, failureDomain }: ReplicationLayout, state: CephState): readonly CephCommandArgs[] {
   const rule = state.crushmap.rules.find(({ rule_name: name }) => name === rules[failureDomain]);
   if (rule === undefined) return [];
   return [
@@ -51,7 +51,7 @@ export function planDefaults({ copies, failureDomain }: Layout, state: CephState
   ];
 }
 
-export function planRule({ failureDomain }: Layout, { crushmap }: CephState): readonly Order[] {
+export function planCrushRule({ failureDomain }: ReplicationLayout, { crushmap }: CephState): readonly CephCommandArgs[] {
   const name = rules[failureDomain];
   if (crushmap.rules.some((rule) => rule.rule_name === name)) return [];
   return [
@@ -61,10 +61,10 @@ export function planRule({ failureDomain }: Layout, { crushmap }: CephState): re
 
 /** Applies the layout to existing pools. A pool keeps a size or rule that an operator has changed. */
 export function planPools(
-  layout: Layout,
+  layout: ReplicationLayout,
   { crushmap, osdmap }: CephState,
   before = firstLayout,
-): readonly Order[] {
+): readonly CephCommandArgs[] {
   const formerRule = crushmap.rules.find(
     ({ rule_name: name }) => name === rules[before.failureDomain],
   )?.rule_id;
@@ -86,10 +86,10 @@ export function planCephCommands(
   cluster: CephCluster,
   disks: readonly CephDisk[],
   state: CephState,
-): readonly Order[] {
+): readonly CephCommandArgs[] {
   // Marking an OSD out while its data has nowhere to go would leave that data degraded or unavailable.
-  const hasPlaces = findLackOfPlaces(cluster, disks) === undefined;
-  const outs = listLeaving(disks, state.osdmap).flatMap(({ id, isIn, mayHoldData }) =>
+  const hasPlaces = findCephDiskShortage(cluster, disks) === undefined;
+  const outs = listLeavingOsds(disks, state.osdmap).flatMap(({ id, isIn, mayHoldData }) =>
     isIn && (hasPlaces || !mayHoldData)
       ? [
           ['osd', 'crush', 'reweight', `osd.${id}`, '0'],
@@ -107,7 +107,7 @@ export function planCephCommands(
 export function planNoout(
   { status }: CephCluster,
   { osdmap }: CephState,
-): { readonly orders: readonly Order[]; readonly ownsNoout: true | undefined } {
+): { readonly orders: readonly CephCommandArgs[]; readonly ownsNoout: true | undefined } {
   const isSet = osdmap.flags?.split(',').includes('noout') === true;
   const isWanted = status?.awaitsMembers === true;
   const isOwned = status?.report?.ownsNoout === true;
@@ -123,7 +123,7 @@ export interface LeavingOsd {
 }
 
 /** Returns the OSDs whose CephDisks are being deleted. */
-export function listLeaving(disks: readonly CephDisk[], { osds }: OsdMap): readonly LeavingOsd[] {
+export function listLeavingOsds(disks: readonly CephDisk[], { osds }: OsdMap): readonly LeavingOsd[] {
   const deleted = disks.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
   return deleted.flatMap(({ metadata }) => {
     const osd = osds.find(({ uuid }) => uuid === metadata.uid);
@@ -139,7 +139,7 @@ export function listLeaving(disks: readonly CephDisk[], { osds }: OsdMap): reado
   });
 }
 
-function planMonitors({ status }: CephCluster, state: CephState): readonly Order[] {
+function planMonitors({ status }: CephCluster, state: CephState): readonly CephCommandArgs[] {
   const { monitors, quorum } = summarize(state);
   const seated = new Set(status?.monitors?.map(({ name }) => name));
   const unwanted = monitors.filter((name) => !seated.has(name));
@@ -150,15 +150,15 @@ function planMonitors({ status }: CephCluster, state: CephState): readonly Order
   return name === undefined ? [] : [['mon', 'remove', name]];
 }
 
-function planFileSystem(cluster: CephCluster, { fsmap }: CephState): readonly Order[] {
+function planFileSystem(cluster: CephCluster, { fsmap }: CephState): readonly CephCommandArgs[] {
   const isMade = fsmap.filesystems.some(({ mdsmap }) => mdsmap.fs_name === fileSystemName);
-  if (cluster.spec.fileSystem !== true || isMade || readLayout(cluster) === undefined) return [];
+  if (cluster.spec.fileSystem !== true || isMade || readReplicationLayout(cluster) === undefined) return [];
   const pools = ['meta', 'data'].map((part) => `cephfs.${fileSystemName}.${part}`);
   return [...pools.map((pool) => ['osd', 'pool', 'create', pool]), ['fs', 'new', fileSystemName, ...pools]];
 }
 
 /** Scrubs inconsistent groups again. After errors from a failing disk, they stay marked until the next scrub, a week later. */
-export function planScrubs({ health }: CephState): readonly Order[] {
+export function planScrubs({ health }: CephState): readonly CephCommandArgs[] {
   return (health.checks['PG_DAMAGED']?.detail ?? []).flatMap(({ message }) => {
     const group = /^pg (\d+\.[0-9a-f]+) is active\+clean\+inconsistent,/.exec(message)?.[1];
     return group === undefined ? [] : [['pg', 'deep-scrub', group]];
@@ -166,7 +166,7 @@ export function planScrubs({ health }: CephState): readonly Order[] {
 }
 
 /** The last step of an upgrade, which Ceph asks for when all OSDs run the new release. */
-function planRelease({ health }: CephState): readonly Order[] {
+function planRelease({ health }: CephState): readonly CephCommandArgs[] {
   const said = health.checks['OSD_UPGRADE_FINISHED']?.summary.message ?? '';
   const release = /^all OSDs are running ([a-z]+) or later/.exec(said)?.[1];
   return release === undefined ? [] : [['osd', 'require-osd-release', release]];

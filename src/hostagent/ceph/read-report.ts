@@ -1,6 +1,6 @@
 import type { CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { askCephJson, type CephTools } from './ceph-tools.ts';
+import { runCephCommandJson, type CephTools } from './ceph-tools.ts';
 
 export interface OsdMap {
   /** Ceph's flags, separated by commas. */
@@ -48,7 +48,7 @@ export const fileSystemName = 'muster';
 const passingStates = new Set(['unknown', 'creating', 'peering', 'activating', 'premerge']);
 
 export function readState(tools: CephTools, signal: AbortSignal): Promise<CephState> {
-  return askCephJson(tools, ['report'], signal);
+  return runCephCommandJson(tools, ['report'], signal);
 }
 
 export function summarize(state: CephState) {
@@ -74,7 +74,7 @@ export function summarize(state: CephState) {
 }
 
 /** Whether Ceph is healthy enough for one daemon to restart. */
-export function isAtRest(state: CephState): boolean {
+export function isSafeToRestartDaemon(state: CephState): boolean {
   const isMissed = state.osdmap.osds.some((osd) => osd.in === 1 && osd.up === 0);
   return !isMissed && state.quorum.length === state.monmap.mons.length && evaluateData(state) === 'Clean';
 }

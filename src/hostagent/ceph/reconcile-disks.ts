@@ -4,8 +4,8 @@ import { describeError } from '../../base/describe-error.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { CephHost } from './ceph-host.ts';
 import type { DaemonRevision } from './daemons.ts';
-import { describeOsd, eraseOsd, isEmptied, prepareOsd, readOsdMap } from './osds.ts';
-import { listLeaving } from './plan.ts';
+import { describeOsd, eraseOsd, isOsdSafeToDestroy, prepareOsd, readOsdMap } from './osds.ts';
+import { listLeavingOsds } from './plan.ts';
 
 interface Told {
   readonly daemons: MemberStatusCephDaemon[];
@@ -27,9 +27,9 @@ export function createDiskReconciler(ceph: CephHost) {
   ): Promise<'emptied' | 'needed' | 'purged'> {
     const map = await readOsdMap(tools, signal).catch(() => undefined);
     if (map === undefined) return 'needed';
-    const [osd] = listLeaving([disk], map);
+    const [osd] = listLeavingOsds([disk], map);
     if (osd === undefined) return 'purged';
-    return (await isEmptied(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
+    return (await isOsdSafeToDestroy(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
   }
 
   /** Returns undefined if no daemon should run on the disk. A disk without a CephDisk is neither formatted nor erased. */

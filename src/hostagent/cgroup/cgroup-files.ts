@@ -18,7 +18,7 @@ export interface CgroupSetting {
 type Directories = readonly string[];
 
 /** Resets the settings that are no longer wanted, and writes the wanted ones. */
-export async function enterSettings(
+export async function applyCgroupSettings(
   directories: Directories,
   before: readonly CgroupSetting[],
   wanted: readonly CgroupSetting[],
@@ -39,7 +39,7 @@ async function enter(
   directories: Directories,
   { file, value }: Pick<CgroupSetting, 'file' | 'value'>,
 ): Promise<void> {
-  const path = findFile(directories, file);
+  const path = findCgroupFile(directories, file);
   if (path === undefined)
     throw new HostError('NotSupported', `setting ${file}: this host does not support that limit`);
   try {
@@ -63,13 +63,13 @@ function explainBusyMemory(limitBytes: number): HostError {
 /**
  * Synchronous, because cgroupfs responds from memory faster than the thread pool would, and every container poll calls this.
  */
-export function findFile(directories: Directories, file: string): string | undefined {
+export function findCgroupFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
 }
 
 /** Returns the list of CPUs that the cgroup is pinned to, which may be empty; undefined if the cgroup is gone. */
 export async function readPinnedCpus(directories: Directories): Promise<string | undefined> {
-  const path = findFile(directories, 'cpuset.cpus');
+  const path = findCgroupFile(directories, 'cpuset.cpus');
   return path === undefined ? undefined : readFile(path, 'utf8').catch(() => undefined);
 }
 
@@ -81,8 +81,8 @@ export function pinCpus(directories: Directories, cpus: string): Promise<void> {
 const maxCgroupsBelow = 2_048;
 
 /** Limits the number of descendant cgroups (v2 only). Each takes about 10 kB of kernel memory that no other limit counts. */
-export async function limitCgroupsBelow(directories: Directories): Promise<void> {
-  const path = findFile(directories, 'cgroup.max.descendants');
+export async function limitDescendantCgroups(directories: Directories): Promise<void> {
+  const path = findCgroupFile(directories, 'cgroup.max.descendants');
   if (path === undefined) return;
   await writeFile(path, `${maxCgroupsBelow}`).catch((error: unknown) => {
     // The container may have stopped in the meantime.
@@ -99,7 +99,7 @@ const freezers = [
 
 export async function setFrozen(directories: Directories, isFrozen: boolean): Promise<void> {
   for (const { file, frozen, thawed } of freezers) {
-    const path = findFile(directories, file);
+    const path = findCgroupFile(directories, file);
     if (path === undefined) continue;
     await writeFile(path, isFrozen ? frozen : thawed);
     return;
@@ -111,12 +111,12 @@ export async function setFrozen(directories: Directories, isFrozen: boolean): Pr
  * Thaws all descendant cgroups. The container's root may have frozen any of them, and on v1 a frozen process
  * cannot be killed.
  */
-export async function thawBelow(
+export async function thawDescendantCgroups(
   commands: CommandRunner,
   directories: Directories,
   signal: AbortSignal,
 ): Promise<void> {
-  const path = findFile(directories, 'freezer.state');
+  const path = findCgroupFile(directories, 'freezer.state');
   // A directory without subdirectories has a link count of 2.
   if (path === undefined || (await stat(dirname(path))).nlink === 2) return;
   const thaw = ['-execdir', 'sh', '-c', 'echo THAWED >freezer.state', ';'];
@@ -125,13 +125,13 @@ export async function thawBelow(
 
 /** Whether freezing has completed for all processes. */
 export async function isFreezeComplete(directories: Directories): Promise<boolean> {
-  const path = findFile(directories, 'cgroup.events') ?? findFile(directories, 'freezer.state') ?? '';
+  const path = findCgroupFile(directories, 'cgroup.events') ?? findCgroupFile(directories, 'freezer.state') ?? '';
   return /^FROZEN$|^frozen 1$/m.test(await readFile(path, 'utf8'));
 }
 
 export async function isFrozen(directories: Directories): Promise<boolean> {
   for (const { file, thawed } of freezers) {
-    const path = findFile(directories, file);
+    const path = findCgroupFile(directories, file);
     if (path === undefined) continue;
     try {
       return (await readFile(path, 'utf8')).trim() !== thawed;

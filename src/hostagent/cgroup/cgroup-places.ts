@@ -46,10 +46,10 @@ export async function locateCgroup(pid: number, cgroup: string): Promise<readonl
     readFile('/proc/self/mountinfo', 'utf8'),
     readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => ''),
   ]);
-  return parseCgroupPlaces(mounts, own, cgroup);
+  return parseCgroupDirectories(mounts, own, cgroup);
 }
 
-export function parseCgroupPlaces(mountInfo: string, process: string, cgroup: string): readonly string[] {
+export function parseCgroupDirectories(mountInfo: string, process: string, cgroup: string): readonly string[] {
   const hierarchies = mountInfo.split('\n').flatMap((line) => {
     const [, , , root = '', point = ''] = line.split(' ');
     const [type, , options = ''] = line.replace(/^.* - /, '').split(' ');

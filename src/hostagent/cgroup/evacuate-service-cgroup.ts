@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
-import { parseCgroupPlaces } from './cgroup-places.ts';
+import { parseCgroupDirectories } from './cgroup-places.ts';
 
 /** Directories in one cgroup hierarchy. */
 export interface CgroupMove {
@@ -18,7 +18,7 @@ const helpersCgroup = 'muster/helpers';
 export function planCgroupMoves(mountInfo: string, processCgroups: string): readonly CgroupMove[] {
   const [, service] = /\/(system\.slice\/[^\n]*\.service)$/m.exec(processCgroups) ?? [];
   if (service === undefined) return [];
-  return parseCgroupPlaces(mountInfo, processCgroups, service).map((from) => ({
+  return parseCgroupDirectories(mountInfo, processCgroups, service).map((from) => ({
     from,
     to: join(from.slice(0, -service.length), helpersCgroup),
   }));

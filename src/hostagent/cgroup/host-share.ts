@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
 
 /** The combined limits of all instances on this member. The rest is reserved for the host. */
-export interface InstancesShare {
+export interface CombinedInstanceLimits {
   readonly memoryBytes: number;
   /** Includes threads. */
   readonly processCount: number;
@@ -17,10 +17,10 @@ export interface InstancesShare {
 const processesEachMax = 16_384;
 
 /** `host.processCount` is the kernel's maximum. */
-export function computeShare(host: {
+export function computeCombinedLimits(host: {
   readonly memoryBytes: number;
   readonly processCount: number;
-}): InstancesShare {
+}): CombinedInstanceLimits {
   const processCount = Math.floor(host.processCount * 0.8);
   return {
     memoryBytes: allocatableMemoryBytes(host.memoryBytes),
@@ -29,13 +29,13 @@ export function computeShare(host: {
   };
 }
 
-export async function readShare(): Promise<InstancesShare> {
+export async function readCombinedLimits(): Promise<CombinedInstanceLimits> {
   const limits = await Promise.all(
     ['pid_max', 'threads-max'].map(async (name) =>
       Number(await readFile(`/proc/sys/kernel/${name}`, 'utf8')),
     ),
   );
-  return computeShare({ memoryBytes: totalmem(), processCount: Math.min(...limits) });
+  return computeCombinedLimits({ memoryBytes: totalmem(), processCount: Math.min(...limits) });
 }
 
 /** Each controller's files, under their cgroup v2 and v1 names. */
@@ -51,9 +51,9 @@ const files = {
  * Sets the limits on the parent cgroup of all instances, which exists only while an instance runs. Returns a
  * message for each limit that could not be set.
  */
-export async function limitTogether(
+export async function applyCombinedLimits(
   directories: readonly string[],
-  share: InstancesShare,
+  share: CombinedInstanceLimits,
 ): Promise<readonly string[]> {
   const present = await Promise.all(directories.map((directory) => isAccessible(directory)));
   if (!present.includes(true)) return [];

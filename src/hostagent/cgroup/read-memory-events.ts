@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
-import { findFile } from './cgroup-files.ts';
+import { findCgroupFile } from './cgroup-files.ts';
 
 // A guest can create any number of cgroups.
 const cgroupsMax = 512;
@@ -12,8 +12,8 @@ export function countHostOomKills(): number {
 }
 
 export function countOomKills(cgroups: readonly string[]): number {
-  const legacy = findFile(cgroups, 'memory.oom_control');
-  if (legacy === undefined) return readCounter(findFile(cgroups, 'memory.events') ?? '');
+  const legacy = findCgroupFile(cgroups, 'memory.oom_control');
+  if (legacy === undefined) return readCounter(findCgroupFile(cgroups, 'memory.events') ?? '');
   // cgroup v1 counts a kill only in the cgroup of the process.
   const directories = [dirname(legacy)];
   for (const directory of directories)
@@ -26,7 +26,7 @@ export function readMemoryStall(
   cgroups: readonly string[],
 ): { readonly percent: number; readonly seconds: number } | undefined {
   const found = /^full .*avg60=(\S+) .*total=(\d+)/m.exec(
-    readKernelFile(findFile(cgroups, 'memory.pressure') ?? '') ?? '',
+    readKernelFile(findCgroupFile(cgroups, 'memory.pressure') ?? '') ?? '',
   );
   return found === null ? undefined : { percent: Number(found[1]), seconds: Number(found[2]) / 1e6 };
 }

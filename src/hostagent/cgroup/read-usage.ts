@@ -4,7 +4,7 @@ import type { InstanceUsage, InterfaceUsage } from '../instance/driver.ts';
 import { countOomKills, readMemoryStall } from './read-memory-events.ts';
 
 /** The contents of cgroup files, by name. Empty for a file that this host lacks. */
-export interface UsageTexts {
+export interface CgroupFileContents {
   readonly cpu: string;
   readonly memory: string;
   readonly memoryStat: string;
@@ -37,7 +37,7 @@ export async function readUsage(cgroups: readonly string[], pid: number): Promis
   };
   const names = Object.keys(files) as (keyof typeof files)[];
   const found = await Promise.all(names.map(async (name) => [name, await find(files[name])] as const));
-  const texts = Object.fromEntries(found) as Omit<UsageTexts, 'network'>;
+  const texts = Object.fromEntries(found) as Omit<CgroupFileContents, 'network'>;
   return {
     ...parseUsage({ ...texts, network: await readText(`/proc/${pid}/net/dev`) }),
     oomKills: countOomKills(cgroups),
@@ -47,13 +47,13 @@ export async function readUsage(cgroups: readonly string[], pid: number): Promis
 
 const unlimitedBytes = 2 ** 60; // cgroup v1 reports a huge number if there is no limit
 
-export function parseUsage(texts: UsageTexts): InstanceUsage {
+export function parseUsage(texts: CgroupFileContents): InstanceUsage {
   const { cpu, memory, memoryStat, memoryLimit, processes, disk, network } = texts;
   const limit = Number(memoryLimit || 'max');
   // Inactive page cache is not counted, because the kernel reclaims it when the memory is needed.
   const spare =
-    numberAfter(memoryStat, 'total_inactive_file') ?? numberAfter(memoryStat, 'inactive_file') ?? 0;
-  const microseconds = numberAfter(cpu, 'usage_usec');
+    parseNumberAfterKey(memoryStat, 'total_inactive_file') ?? parseNumberAfterKey(memoryStat, 'inactive_file') ?? 0;
+  const microseconds = parseNumberAfterKey(cpu, 'usage_usec');
   return {
     cpuSeconds: microseconds === undefined ? Number(cpu) / 1e9 : microseconds / 1e6,
     memoryBytes: Math.max(0, Number(memory) - spare),
@@ -67,7 +67,7 @@ export function parseUsage(texts: UsageTexts): InstanceUsage {
   };
 }
 
-export function numberAfter(text: string, name: string): number | undefined {
+export function parseNumberAfterKey(text: string, name: string): number | undefined {
   const found = new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1];
   return found === undefined ? undefined : Number(found);
 }

@@ -4,7 +4,7 @@ import type {
   DeviceProblem,
   ResolvedDevice,
   ResolvedDisk,
-  ResolvedNode,
+  ResolvedDeviceNode,
   ResolvedProxy,
   ResolvedTpm,
 } from './driver.ts';
@@ -14,7 +14,7 @@ import type { NicDriver } from './nic-driver.ts';
 export interface DeviceDrivers {
   readonly disk: DeviceDriver<ResolvedDisk>;
   readonly nic: NicDriver;
-  readonly node: DeviceDriver<ResolvedNode>;
+  readonly node: DeviceDriver<ResolvedDeviceNode>;
   readonly proxy: DeviceDriver<ResolvedProxy>;
   readonly tpm: DeviceDriver<ResolvedTpm>;
 }

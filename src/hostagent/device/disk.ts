@@ -1,7 +1,7 @@
 import { findGrantedPath, type HostAccess } from '../../api/instance/host-access.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
-import { findStandardNode } from '../../api/instance/standard-nodes.ts';
+import { findStandardDeviceNode } from '../../api/instance/standard-nodes.ts';
 import type { DeviceDriver, DirectorySpec, ResolvedDisk, TmpfsSpec } from './driver.ts';
 
 /**
@@ -69,7 +69,7 @@ export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
           },
         ]);
       // If the source is a standard device node, create the node in the container, because disks are mounted with `nodev`.
-      const node = findStandardNode(`${spec.base}/${spec.source}`);
+      const node = findStandardDeviceNode(`${spec.base}/${spec.source}`);
       if (node !== undefined)
         return Promise.resolve([
           { kind: 'node', isBlock: false, target: spec.path, ...node, mode: '0666', uid: 0, gid: 0 },

@@ -21,7 +21,7 @@ export interface DeviceProblem {
  * omits defaults.
  */
 export type DeviceSpec =
-  DirectorySpec | DriveSpec | NicSpec | NodeSpec | PciSpec | ProxySpec | TmpfsSpec | TpmSpec;
+  DirectorySpec | DriveSpec | NicSpec | DeviceNodeSpec | PciSpec | ProxySpec | TmpfsSpec | TpmSpec;
 
 export interface NicSpec {
   readonly type: 'nic';
@@ -106,7 +106,7 @@ export interface TmpfsSpec {
 }
 
 /** A device node of this host. */
-export interface NodeSpec {
+export interface DeviceNodeSpec {
   readonly type: 'node';
   readonly id: string;
   readonly kind: 'block' | 'char';
@@ -149,10 +149,10 @@ export interface TpmSpec {
 
 /** A device together with the objects that it refers to. */
 export type ResolvedDevice =
-  ResolvedDisk | ResolvedForMachine | ResolvedNic | ResolvedNode | ResolvedProxy | ResolvedTpm;
+  ResolvedDisk | ResolvedVmDevice | ResolvedNic | ResolvedDeviceNode | ResolvedProxy | ResolvedTpm;
 
 /** A device that the VM's driver opens itself. */
-export interface ResolvedForMachine {
+export interface ResolvedVmDevice {
   readonly type: 'machine';
   readonly spec: DriveSpec | PciSpec;
 }
@@ -174,9 +174,9 @@ export interface ResolvedProxy {
   readonly nic?: Nic;
 }
 
-export interface ResolvedNode {
+export interface ResolvedDeviceNode {
   readonly type: 'node';
-  readonly spec: NodeSpec;
+  readonly spec: DeviceNodeSpec;
 }
 
 export interface ResolvedNic extends Nic {
@@ -195,7 +195,7 @@ export type Attachment =
   | DatasetAttachment
   | DirectoryAttachment
   | NicAttachment
-  | NodeAttachment
+  | DeviceNodeAttachment
   | ProxyAttachment
   | TmpfsAttachment
   | TpmAttachment;
@@ -234,7 +234,7 @@ export interface ProxyAttachment extends Omit<ProxySpec, 'type'> {
   readonly kind: 'proxy';
 }
 
-export interface NodeAttachment extends Pick<NodeSpec, 'gid' | 'mode' | 'uid'> {
+export interface DeviceNodeAttachment extends Pick<DeviceNodeSpec, 'gid' | 'mode' | 'uid'> {
   readonly kind: 'node';
   readonly target: string;
   readonly isBlock: boolean;

@@ -9,12 +9,12 @@ import { listDnsAliases } from '../../api/instance/list-dns-aliases.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, describeNotAdmitted, spansMembers } from '../../api/network/network.ts';
 import { validateNicRequests } from '../../api/network/nic-grants.ts';
-import { isParentType, parentOn } from '../../api/network/parent-network.ts';
+import { isParentType, parentInterfaceOn } from '../../api/network/parent-network.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { networkLabel } from '../network/names.ts';
-import { describeNic, wireToParent } from '../network/parent/describe-nic.ts';
+import { describeNic, buildNicParentFields } from '../network/parent/describe-nic.ts';
 import type { DeviceProblem, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
-import { describeUnserved, isServed, withPort } from './with-port.ts';
+import { describeUnmetAddressRequest, hasRequestedAddresses, withNetworkPortAddresses } from './with-network-port-addresses.ts';
 
 export function resolveNic(
   instance: Instance,
@@ -33,15 +33,15 @@ export function resolveNic(
       findAwaited(instance, nic, network));
   if (trouble !== undefined) return trouble;
   const desired = buildNetworkHost(instance, device, nic, network);
-  const host = withPort(desired, network, port);
-  if (host === undefined || !isServed(desired, host, network)) return describeUnserved(network, port);
+  const host = withNetworkPortAddresses(desired, network, port);
+  if (host === undefined || !hasRequestedAddresses(desired, host, network)) return describeUnmetAddressRequest(network, port);
   const spec: NicSpec = {
     type: 'nic',
     id: host.id,
     name: nic.name ?? device,
     hwaddr: host.hwaddr,
     ...wireNic(network),
-    ...wireToParent(host, parentOn(network, memberName)),
+    ...buildNicParentFields(host, parentInterfaceOn(network, memberName)),
     ...(nic.mtu === undefined ? {} : { mtu: nic.mtu }),
     ...(nic.isolated === true ? { isIsolated: true } : {}),
     ...(nic.queueLength === undefined ? {} : { queueLength: nic.queueLength }),

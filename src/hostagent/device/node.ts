@@ -4,13 +4,13 @@ import type { InstanceDevice } from '../../api/generated/instance.ts';
 import { O_PATH, openWithoutLinks } from '../../base/open-without-links.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import type { ResolvePath } from '../host-paths.ts';
-import type { DeviceDriver, ResolvedNode } from './driver.ts';
+import type { DeviceDriver, ResolvedDeviceNode } from './driver.ts';
 
 export function resolveNode(
   id: string,
   type: InstanceDevice['type'],
   { source, path, mode, uid, gid, dataset }: NonNullable<InstanceDevice['unixDevice']>,
-): ResolvedNode {
+): ResolvedDeviceNode {
   const kind = type === 'unix-block' ? 'block' : 'char';
   const owner = { mode: mode ?? '0660', uid: uid ?? 0, gid: gid ?? 0 };
   return {
@@ -30,7 +30,7 @@ export function resolveNode(
 /** The instance gets its own node with the current device numbers of the host's node, which may change after a replug. */
 export function createNodeDriver(
   resolve: ResolvePath = (path) => realpath(path),
-): DeviceDriver<ResolvedNode> {
+): DeviceDriver<ResolvedDeviceNode> {
   return {
     async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }, signal) {
       const found = await resolve(source, signal).then(statWithoutLinks).catch(ignoreCodes('ENOENT'));

@@ -1,5 +1,5 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import { parseNatEnds, type ProxyAddress } from '../../api/instance/proxy-address.ts';
+import { parseNatEndpoints, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { familyOf } from '../network/nft-words.ts';
@@ -15,7 +15,7 @@ export function buildNatRules(
   nics: readonly Nic[],
 ):
   { readonly connect: string; readonly natRules?: string; readonly nic: Nic } | { readonly problem: string } {
-  const ends = parseNatEnds(proxy);
+  const ends = parseNatEndpoints(proxy);
   if ('problem' in ends) return ends;
   const { from } = ends;
   const field = ends.to.host.includes(':') ? 'ipv6Address' : 'ipv4Address';

@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import type { DeviceProblem, DriveSpec, ResolvedDisk, ResolvedForMachine } from './driver.ts';
+import type { DeviceProblem, DriveSpec, ResolvedDisk, ResolvedVmDevice } from './driver.ts';
 
 /** Resolves a disk device that refers to a volume on this member. */
 export function resolveVolume(
@@ -9,7 +9,7 @@ export function resolveVolume(
   { path = '', readOnly, volume: name = '' }: InstanceDeviceDisk,
   volume: StorageVolume | undefined,
   device = name,
-): ResolvedDisk | ResolvedForMachine | (DeviceProblem & { readonly kind: 'blocked' }) {
+): ResolvedDisk | ResolvedVmDevice | (DeviceProblem & { readonly kind: 'blocked' }) {
   const base = volume?.status?.path;
   const ready = findCondition(volume?.status, 'Ready');
   if (base === undefined || ready?.status !== 'True') {
@@ -30,7 +30,7 @@ function resolveDrive(
   place: Pick<DriveSpec, 'base' | 'id' | 'name'>,
   { spec: { contentType, shared = false }, status }: StorageVolume,
   readOnly = false,
-): ResolvedForMachine {
+): ResolvedVmDevice {
   const medium = contentType === 'iso' ? 'iso' : 'block';
   const size = status?.diskBytes === undefined ? {} : { sizeBytes: status.diskBytes };
   const access = { isReadOnly: readOnly || medium === 'iso', isShared: shared };

@@ -5,7 +5,7 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { blankDisk } from '../storage/backing-store.ts';
+import { zeroDiskHeader } from '../storage/backing-store.ts';
 
 /** A device in the output of `lsblk --json`. */
 export interface BlockDevice {
@@ -49,7 +49,7 @@ export async function listDevices(
 /** Whether the disk, or one of its partitions, is mounted or held by another device. */
 export async function isBusy(path: string): Promise<boolean> {
   // The probe itself claims the disk for a moment, so a concurrent probe would take a free disk for a busy one.
-  for (let attempt = 1; await isClaimed(path); attempt += 1) {
+  for (let attempt = 1; await isOpenExclusively(path); attempt += 1) {
     if (attempt === probeAttempts) return true;
     await systemClock.sleep(probePauseMs);
   }
@@ -57,7 +57,7 @@ export async function isBusy(path: string): Promise<boolean> {
 }
 
 /** Whether a process or the kernel has the disk open exclusively at this moment. */
-export async function isClaimed(path: string): Promise<boolean> {
+export async function isOpenExclusively(path: string): Promise<boolean> {
   if (!(await isDevice(path))) throw new HostError('NotFound', `this member has no disk ${path}`);
   try {
     await (await open(path, constants.O_RDONLY | constants.O_EXCL | constants.O_NONBLOCK)).close();
@@ -98,7 +98,7 @@ export async function wipeDisk(commands: CommandRunner, path: string, signal: Ab
   for (const at of labelCopies.map((count) => count * 1024 ** 3).filter((one) => one + 4_096 <= bytes))
     await run('dd', ...zeros, `seek=${at / 4_096}`);
   await run('wipefs', '--all', path);
-  await blankDisk(createPoolFiles(commands), path, signal);
+  await zeroDiskHeader(createPoolFiles(commands), path, signal);
 }
 
 async function isDevice(path: string): Promise<boolean> {

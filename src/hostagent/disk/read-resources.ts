@@ -10,8 +10,8 @@ import { listLinks } from '../network/list-links.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
-import { findContent } from '../storage/backing-store.ts';
-import { isBusy, listDevices, readOsdLabel, type BlockDevice, isClaimed } from './block-devices.ts';
+import { findDiskSignature } from '../storage/backing-store.ts';
+import { isBusy, listDevices, readOsdLabel, type BlockDevice, isOpenExclusively } from './block-devices.ts';
 
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
@@ -48,7 +48,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     // Check the OSD label too: the disk may belong to a local OSD that is down, and that was created under another path.
     const osd = await readOsdLabel(host.commands, path, signal);
     if (osds.includes(osd ?? '')) return { inUse: ofCeph };
-    return { osd, content: await findContent(createPoolFiles(host.commands), path, signal) };
+    return { osd, content: await findDiskSignature(createPoolFiles(host.commands), path, signal) };
   };
   const all = await Promise.all(
     devices.map(async (device): Promise<HostDisk> => {
@@ -117,7 +117,7 @@ async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string,
   }
   for (const uid of (await ceph?.listOsds()) ?? []) {
     const device = await realpath(join(places.ceph, 'osd', uid, 'block')).catch(() => '');
-    if (device !== '' && (await isClaimed(device))) found.set(device, ofCeph);
+    if (device !== '' && (await isOpenExclusively(device))) found.set(device, ofCeph);
   }
   return found;
 }

@@ -30,11 +30,11 @@ export type Baseline = Record<string, number | undefined>;
 export type ExpectationGroup = readonly Expectation[];
 
 export function expectLink(name: string): Expectation {
-  return { ...expectOfLink(name, '', () => true), what: `interface ${name}`, isRequired: true };
+  return { ...expectLinkProperty(name, '', () => true), what: `interface ${name}`, isRequired: true };
 }
 
 /** `words` are those of `ip link set` that restore the property. */
-export function expectOfLink(
+export function expectLinkProperty(
   name: string,
   property: string,
   isMet: (link: Link) => boolean,
@@ -52,11 +52,11 @@ export function expectOfLink(
 }
 
 export function expectUp(name: string): Expectation {
-  return expectOfLink(name, 'state "up"', ({ flags }) => flags.includes('UP'), 'up');
+  return expectLinkProperty(name, 'state "up"', ({ flags }) => flags.includes('UP'), 'up');
 }
 
 export function expectMtu(name: string, mtu: number): Expectation {
-  return expectOfLink(name, 'MTU', (link) => link.mtu === mtu, `mtu ${mtu}`);
+  return expectLinkProperty(name, 'MTU', (link) => link.mtu === mtu, `mtu ${mtu}`);
 }
 
 /** `address` has a prefix length. */
@@ -64,7 +64,7 @@ export function expectAddress(name: string, address: string, flags = ''): Expect
   const hasAddress = ({ addr_info: all = [] }: Link): boolean =>
     all.some(({ local = '', prefixlen = 0 }) => `${local}/${prefixlen}` === address);
   return {
-    ...expectOfLink(name, `address ${address}`, hasAddress),
+    ...expectLinkProperty(name, `address ${address}`, hasAddress),
     fix: `ip addr replace ${address} dev ${name} ${flags}`,
   };
 }

@@ -2,8 +2,8 @@ import { type WorkQueue, createWorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { portTable } from '../network/port-rules.ts';
-import { type DriftListener, type DriftOwner, keptStateOf } from './kept-state.ts';
-import { keptTablesOf } from './kept-tables.ts';
+import { type DriftListener, type DriftOwner, enforcedHostStateOf } from './enforced-host-state.ts';
+import { enforcedNftTablesOf } from './enforced-nft-tables.ts';
 import type { WantedTable } from './table-listing.ts';
 import { watchKernel } from './watch-kernel.ts';
 
@@ -27,8 +27,8 @@ const pauseMs = 100;
 /** Schedules the comparisons of what is kept with the kernel. Rules have a worker of their own, and wait for nothing else. */
 export async function repairDrift(deps: DriftDeps, signal: AbortSignal): Promise<void> {
   const { clock, commands } = deps;
-  const state = keptStateOf(commands);
-  const tables = keptTablesOf(commands);
+  const state = enforcedHostStateOf(commands);
+  const tables = enforcedNftTablesOf(commands);
   const due = { keys: new Set<string>(), links: new Set<string>(), tables: new Set<string>() };
   const retry = { dueMs: 0 };
   const reportLasting = createFailureReporter(deps);
@@ -127,7 +127,7 @@ async function drain<T>(due: Set<string>, work: (names: readonly string[]) => Pr
 function createFailureReporter({ clock, commands, onFailed }: DriftDeps): () => void {
   const dueMs = new Map<string, number>();
   return () => {
-    const missing = keptStateOf(commands).listMissing();
+    const missing = enforcedHostStateOf(commands).listMissing();
     for (const key of dueMs.keys()) if (!missing.has(key)) dueMs.delete(key);
     for (const [key, { owner, expectations }] of missing) {
       const atMs = dueMs.get(key) ?? clock.monotonicMs() + retryMs / 2;

@@ -27,12 +27,12 @@ export function parseTableScript(script: string): {
 }
 
 /** Returns the name of the chain that tells the versions of a table apart. */
-export function findMarker(text: string): string | undefined {
+export function findVersionChainName(text: string): string | undefined {
   return /chain (rules_\w+) /.exec(text)?.[1];
 }
 
 /** Replaces the table's interfaces with loopback, the only one in an empty network namespace. */
-export function onLoopback(text: string, links: readonly string[]): string {
+export function withLoopbackInterfaces(text: string, links: readonly string[]): string {
   return text.replaceAll(linkPattern, (whole, key: string, link: string) =>
     links.includes(link) || link === 'lo' ? `${key === 'fwd to' ? key : 'device'} "lo"` : whole,
   );
@@ -47,7 +47,7 @@ export function splitListing(text: string): ReadonlyMap<string, string> {
 
 /** Returns a digest that ignores the order of chains and sets, and the elements that packets add. */
 export function digestListing(listing: string, { links }: WantedTable): string {
-  const blocks = onLoopback(listing, links)
+  const blocks = withLoopbackInterfaces(listing, links)
     .replace(/\}$/, '')
     .split(/^(?=\t(?:chain|map|set) )/m)
     .map((block) =>

@@ -8,16 +8,16 @@ export interface RunRequest {
   readonly command: Command & Required<Pick<Command, 'outputLimitBytes' | 'timeoutMs'>>;
 }
 
-export interface BrokerAnswer {
+export interface BrokerResponse {
   readonly id: number;
-  readonly ending: CommandEnding;
+  readonly ending: CommandExit;
   /** The process was killed but hangs in the kernel. A second response, `gone`, follows when it exits. */
   readonly isStuck: boolean;
   readonly stdout: string;
   readonly stderrTail: string;
 }
 
-export type CommandEnding =
+export type CommandExit =
   | { readonly kind: 'exited'; readonly exitCode: number }
   | { readonly kind: 'signalled'; readonly signal: string }
   | { readonly kind: 'timedOut' }
@@ -65,7 +65,7 @@ export function encodeKill(id: number): Buffer {
 }
 
 /** Splits a byte stream into responses, and buffers an incomplete one until the next chunk. */
-export function createAnswerReader(onAnswer: (answer: BrokerAnswer) => void): (chunk: Buffer) => void {
+export function createResponseReader(onAnswer: (answer: BrokerResponse) => void): (chunk: Buffer) => void {
   let chunks: Buffer[] = [];
   let bytes = 0;
   let wanted = lengthBytes;
@@ -88,9 +88,9 @@ function frameLength(bytes: Buffer): number {
   return lengthBytes + (bytes.length < lengthBytes ? 0 : bytes.readUInt32LE(0));
 }
 
-const forcedEndings: ReadonlySet<CommandEnding['kind']> = new Set(['killed', 'timedOut', 'tooMuchOutput']);
+const forcedEndings: ReadonlySet<CommandExit['kind']> = new Set(['killed', 'timedOut', 'tooMuchOutput']);
 
-function decodeAnswer(frame: Buffer): BrokerAnswer {
+function decodeAnswer(frame: Buffer): BrokerResponse {
   const stderrStart = answerHeaderBytes + frame.readUInt32LE(9);
   const value = frame.readInt32LE(5);
   const ending = decodeEnding(frame.readUInt8(4), value);
@@ -103,7 +103,7 @@ function decodeAnswer(frame: Buffer): BrokerAnswer {
   };
 }
 
-function decodeEnding(ending: number, value: number): CommandEnding {
+function decodeEnding(ending: number, value: number): CommandExit {
   switch (ending) {
     case 0:
       return { kind: 'exited', exitCode: value };

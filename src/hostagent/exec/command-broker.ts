@@ -2,7 +2,7 @@ import path from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
-import { createAnswerReader, encodeKill, encodeRun, type BrokerAnswer } from './broker-protocol.ts';
+import { createResponseReader, encodeKill, encodeRun, type BrokerResponse } from './broker-protocol.ts';
 import {
   defaultOutputLimitBytes,
   defaultTimeoutMs,
@@ -10,7 +10,7 @@ import {
   type Command,
   type CommandRunner,
 } from './command.ts';
-import { toCommandError, whyStuck } from './command-error.ts';
+import { toCommandError, hungDeviceMessage } from './command-error.ts';
 import { HostError } from './host-error.ts';
 import { spawnHelper, type HelperProcess } from './spawn-helper.ts';
 
@@ -95,7 +95,7 @@ class Broker implements CommandBroker {
     const started = spawnHelper(brokerProgram);
     started.stdout.on(
       'data',
-      createAnswerReader((answer) => this.#settle(answer)),
+      createResponseReader((answer) => this.#settle(answer)),
     );
     started.on('error', (error) => {
       this.#lose(started, error.message);
@@ -113,12 +113,12 @@ class Broker implements CommandBroker {
     if (![...this.#stuck.values()].includes(described)) return;
     throw new HostError(
       'Timeout',
-      `running ${command.program}: an earlier attempt is still hung and cannot be killed: ${whyStuck}`,
+      `running ${command.program}: an earlier attempt is still hung and cannot be killed: ${hungDeviceMessage}`,
       { failed: { command: described, stderrTail: '' } },
     );
   }
 
-  #settle(answer: BrokerAnswer): void {
+  #settle(answer: BrokerResponse): void {
     const { id, ending, isStuck, stdout } = answer;
     if (ending.kind === 'gone') this.#forgetStuck(id);
     const waiting = this.#waiting.get(id);
@@ -135,7 +135,7 @@ class Broker implements CommandBroker {
     this.#stuck.set(id, described);
     this.#logger.warn(
       { command: described, stuck: this.#stuck.size },
-      `a command cannot be killed: ${whyStuck}`,
+      `a command cannot be killed: ${hungDeviceMessage}`,
     );
   }
 

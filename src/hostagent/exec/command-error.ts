@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { BrokerAnswer, CommandEnding } from './broker-protocol.ts';
+import type { BrokerResponse, CommandExit } from './broker-protocol.ts';
 import {
   defaultOutputLimitBytes,
   defaultTimeoutMs,
@@ -11,12 +11,12 @@ import { HostError, type FailedCommand, type HostErrorCode } from './host-error.
 
 const lastLinesChars = 400;
 const noSpace = /No space left on device|Disk quota exceeded/;
-export const whyStuck = 'it is waiting for a disk or device that does not respond';
+export const hungDeviceMessage = 'it is waiting for a disk or device that does not respond';
 
 /** Returns undefined if the command succeeded. */
 export function toCommandError(
   command: Command,
-  { ending, isStuck, stderrTail }: Omit<BrokerAnswer, 'id' | 'stdout'>,
+  { ending, isStuck, stderrTail }: Omit<BrokerResponse, 'id' | 'stdout'>,
 ): HostError | undefined {
   if (ending.kind === 'exited' && ending.exitCode === 0) return undefined;
   const [code, what] = explain(command, ending);
@@ -26,12 +26,12 @@ export function toCommandError(
     ...(ending.kind === 'exited' ? { exitCode: ending.exitCode } : {}),
   };
   const said = summarizeStderr(stderrTail);
-  const hangs = isStuck ? `, and cannot be killed: ${whyStuck}` : '';
+  const hangs = isStuck ? `, and cannot be killed: ${hungDeviceMessage}` : '';
   const doing = `running ${basename(command.program)} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
   return new HostError(noSpace.test(stderrTail) ? 'NoSpace' : code, doing, { failed });
 }
 
-function explain(command: Command, ending: CommandEnding): readonly [HostErrorCode, string] {
+function explain(command: Command, ending: CommandExit): readonly [HostErrorCode, string] {
   switch (ending.kind) {
     case 'exited':
       return ['CommandFailed', `failed with exit code ${ending.exitCode}`];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { IdMap } from '../id-map.ts';
-import { showAs } from '../storage/disk-program.ts';
+import { withIdmappedMount } from '../storage/disk-program.ts';
 import type { Command } from './command.ts';
 
 /** Muster's own helper: see `native/muster-vm/main.c`. */
@@ -24,5 +24,5 @@ export function inJail(
   verb: 'jail' | 'start' | 'tpm' = 'jail',
 ): Command {
   const args = [verb, `--user=${ids.base}`, `--disk=${directory}`, ...options, '--', ...words];
-  return showAs({ program: vmProgram, args }, directory, { base: storedAs }, ids);
+  return withIdmappedMount({ program: vmProgram, args }, directory, { base: storedAs }, ids);
 }

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { collectChunks } from '../../base/collect-chunks.ts';
+import { triggerGcForChunk } from '../../base/trigger-gc-for-chunk.ts';
 import { splitLines } from '../../base/split-lines.ts';
 import type { Command } from './command.ts';
 import { summarizeStderr } from './command-error.ts';
@@ -19,7 +19,7 @@ const maxErrorBytes = 2_000;
 const environment = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' };
 
 /** Yields the command's output, and then throws if the command failed. The command is killed if the caller stops reading. */
-export async function* readCommand(
+export async function* streamCommandOutput(
   sessions: SessionRunner,
   command: StreamedCommand,
   signal: AbortSignal,
@@ -30,23 +30,23 @@ export async function* readCommand(
   if (input === undefined) stdin.end();
   else input.pipe(stdin);
   for await (const chunk of stdout as AsyncIterable<Buffer>) {
-    collectChunks(chunk, 2);
+    triggerGcForChunk(chunk, 2);
     yield chunk;
   }
   const failure = await running.ended;
   if (failure !== undefined) throw failure;
 }
 
-/** Like `readCommand`, for a program of the host that prints short lines. */
-export function readCommandLines(...args: Parameters<typeof readCommand>): AsyncIterable<string> {
-  return splitLines(readCommand(...args));
+/** Like `streamCommandOutput`, for a program of the host that prints short lines. */
+export function readCommandLines(...args: Parameters<typeof streamCommandOutput>): AsyncIterable<string> {
+  return splitLines(streamCommandOutput(...args));
 }
 
 /**
  * Runs the command with the input that `feed` generates from its output. Throws the first error of either side,
  * after the command has exited.
  */
-export async function feedCommand(
+export async function runWithStreamedInput(
   sessions: SessionRunner,
   command: StreamedCommand,
   feed: (output: Readable, signal: AbortSignal) => AsyncIterable<Buffer>,

@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { findProxy } from '../../base/net/outbound/find-proxy.ts';
 import { resolveName } from '../../base/net/resolve-name.ts';
 import { isPublicAddress } from '../image/remote/is-public-address.ts';
-import { isBelow } from '../image/remote/open-url.ts';
+import { isUnderBaseUrl } from '../image/remote/open-url.ts';
 
 export interface GitServer {
   /** The repository's URL, normalized so that git parses it the same way as this module's checks. */
@@ -27,7 +27,7 @@ export async function findServer({
   servers,
 }: Pick<GitRequest, 'secret' | 'servers' | 'spec'>): Promise<GitServer> {
   const url = parseUrl(spec.url);
-  const isNamed = servers.some((server) => URL.canParse(server) && isBelow(new URL(`${url.href}/`), server));
+  const isNamed = servers.some((server) => URL.canParse(server) && isUnderBaseUrl(new URL(`${url.href}/`), server));
   if (url.protocol === 'http:' && secret['password'] !== undefined && !isNamed) {
     throw new GitError(
       'Misconfigured',

@@ -7,7 +7,7 @@ import {
   type GitRequest,
 } from '../../api/cluster/git.ts';
 import { refuseIfIsolated } from '../../base/isolation.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findServer } from './find-server.ts';
 import { openGitJail, type GitJail } from './git-jail.ts';
@@ -88,7 +88,7 @@ async function readCommit(jail: GitJail): Promise<GitCommit> {
   const [id = '', author = '', subject = ''] = text.split('\n');
   if (!/^[0-9a-f]{40,64}$/.test(id))
     throw new GitError('CommitRefused', 'the fetched object is not a commit');
-  return { id, author: briefLine(author, 100), subject: briefLine(subject, 100) };
+  return { id, author: sanitizeAndTruncateLine(author, 100), subject: sanitizeAndTruncateLine(subject, 100) };
 }
 
 async function checkSignature(jail: GitJail, { id }: GitCommit): Promise<void> {

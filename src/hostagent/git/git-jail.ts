@@ -4,14 +4,14 @@ import { chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GitError, type GitErrorReason, type GitRequest } from '../../api/cluster/git.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError, type HostError } from '../exec/host-error.ts';
 import { vmProgram } from '../exec/jail.ts';
-import { openGate, type Gate } from '../image/oci/gate.ts';
+import { startEgressProxy, type EgressProxy } from '../image/oci/gate.ts';
 import type { GitServer } from './find-server.ts';
-import { hostAuthorities, listHidden, renderEtc } from './render-etc.ts';
+import { hostCaBundlePath, listCredentialsToRedact, renderEtc } from './render-etc.ts';
 
 export interface JailedStep {
   /** A description for messages, such as "fetching". */
@@ -36,7 +36,7 @@ export interface GitJail extends AsyncDisposable {
 export const limits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
 // Above the range that containers usually get, and below 2^31, from which some programs treat IDs as negative.
 const users = { first: 2_000_000_000, end: 2_100_000_000 };
-const authorities = `/etc/ssl/certs${hostAuthorities}`;
+const authorities = `/etc/ssl/certs${hostCaBundlePath}`;
 const environment = [
   'HOME=/disk',
   'GOMAXPROCS=1',
@@ -89,7 +89,7 @@ export async function openGitJail(
         if (!isHostError(error)) throw error;
         const trouble = gate?.findTrouble();
         const why =
-          trouble === undefined ? explain(error, listHidden(request.secret)) : describeError(trouble);
+          trouble === undefined ? explain(error, listCredentialsToRedact(request.secret)) : describeError(trouble);
         throw new GitError(step.reason, `${step.doing}: ${why}`);
       }
     },
@@ -102,10 +102,10 @@ async function openProxyGate(
   { url, proxied }: GitServer,
   directory: string,
   user: number,
-): Promise<Gate | undefined> {
+): Promise<EgressProxy | undefined> {
   return (
     proxied &&
-    openGate({ directory, user, server: url, named: proxied.isNamed ? [url] : [], others: 'tenant' })
+    startEgressProxy({ directory, user, server: url, named: proxied.isNamed ? [url] : [], others: 'tenant' })
   );
 }
 
@@ -137,5 +137,5 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
     return 'the server sent a redirect, which is not followed: use the target URL, which often ends with .git';
   // Removes durations and kubectl's timestamps, which would change the status on every retry, and the jail's internal path.
   const lasting = said.replaceAll(/ after \d+ ms|E\d{4} [\d:.]+ +\d+ \S+\] |\/disk\/tree\//g, '');
-  return briefLine(lasting.slice(-600), 600) || 'it failed without a message';
+  return sanitizeAndTruncateLine(lasting.slice(-600), 600) || 'it failed without a message';
 }

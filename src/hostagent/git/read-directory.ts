@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { GitError, shortenCommit, type GitContent, type GitRequest } from '../../api/cluster/git.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { decodeLeniently } from '../../documents/decode-text.ts';
 import { limits, type GitJail, type JailedStep } from './git-jail.ts';
@@ -72,13 +72,13 @@ export async function readDirectory(
   );
   if (stranger !== undefined) {
     const what = stranger.mode === '120000' ? 'a symbolic link' : 'a submodule';
-    throw refuse(`${briefLine(stranger.file, 200)} is ${what}, which is not followed`);
+    throw refuse(`${sanitizeAndTruncateLine(stranger.file, 200)} is ${what}, which is not followed`);
   }
   const wanted = entries.filter(({ file }) => isManifest(file.slice(prefix.length)));
   if (wanted.reduce((sum, { bytes }) => sum + bytes + 3, 0) > limits.outputMiB * mebibyte) {
     const { file } = wanted.reduce((left, right) => (right.bytes > left.bytes ? right : left));
     throw refuse(
-      `reading its manifests: it exceeds ${limits.outputMiB} MiB; the largest file is ${briefLine(file, 200)}`,
+      `reading its manifests: it exceeds ${limits.outputMiB} MiB; the largest file is ${sanitizeAndTruncateLine(file, 200)}`,
     );
   }
   return { files: await readFiles(run, wanted), isBuilt: false };
@@ -89,7 +89,7 @@ function parseEntries(text: string): readonly Entry[] {
     const [, mode, id = '', size, file = ''] = /^(\d+) \w+ ([0-9a-f]+) +(\d+|-)\t(.+)$/s.exec(line) ?? [];
     if (mode !== undefined) return [{ mode, id, bytes: Number(size), file }];
     if (line === '') return [];
-    throw new GitError('CommitRefused', `the commit is incomplete: ${briefLine(line, 200)}`);
+    throw new GitError('CommitRefused', `the commit is incomplete: ${sanitizeAndTruncateLine(line, 200)}`);
   });
 }
 

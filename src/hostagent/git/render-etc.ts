@@ -2,7 +2,7 @@ import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import type { GitServer } from './find-server.ts';
 
 /** The path of the host's CA bundle in the jail. */
-export const hostAuthorities = '/ca-certificates.crt';
+export const hostCaBundlePath = '/ca-certificates.crt';
 
 /**
  * Returns the jail's /etc, by file name. Secrets go in these files, never in arguments, which every user of the
@@ -34,7 +34,7 @@ export function renderEtc(
 }
 
 /** Returns the credentials to redact from messages, in every encoding that git receives them in. */
-export function listHidden(secret: GitRequest['secret']): readonly string[] {
+export function listCredentialsToRedact(secret: GitRequest['secret']): readonly string[] {
   const password = secret['password']?.trim() ?? '';
   return password === '' ? [] : [encodeLogin(secret), password];
 }
@@ -69,7 +69,7 @@ followRedirects = false
 lowSpeedLimit = 100
 lowSpeedTime = 30
 sslCAPath = /etc
-sslCAInfo = ${secret['ca.crt'] === undefined ? hostAuthorities : '/etc/ca.crt'}
+sslCAInfo = ${secret['ca.crt'] === undefined ? hostCaBundlePath : '/etc/ca.crt'}
 ${secret['password'] === undefined ? '' : `extraHeader = Authorization: Basic ${encodeLogin(secret)}`}
 [fetch]
 fsckObjects = true

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import type { Image } from '../../api/generated/image.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { readCommand } from '../exec/stream-command.ts';
+import { streamCommandOutput } from '../exec/stream-command.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 
 type Compression = Image['spec']['source']['compression'];
@@ -21,7 +21,7 @@ export function createCompressor(sessions: SessionRunner): Compress {
     const args = ['--stdout', ...(program === 'gzip' ? ['--no-name', '--rsyncable'] : [])];
     const command = { program, args, doing: `compressing an image with ${program}` };
     try {
-      yield* readCommand(sessions, command, AbortSignal.any([signal, failed.signal]), input);
+      yield* streamCommandOutput(sessions, command, AbortSignal.any([signal, failed.signal]), input);
       failed.signal.throwIfAborted();
     } finally {
       input.destroy();

@@ -6,7 +6,7 @@ import { resourcePath } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
-import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-error.ts';
 
 export interface Content {
   /** Fails if the sender stops early. */
@@ -47,7 +47,7 @@ export async function fetchContent(
     };
     const response = await connection.send({ method: 'GET', path, headers }, deadline.signal);
     const { statusCode = 0 } = response;
-    if (statusCode !== 200 && statusCode !== 206) throw refusalFrom(statusCode, await text(response), doing);
+    if (statusCode !== 200 && statusCode !== 206) throw apiErrorFromResponse(statusCode, await text(response), doing);
     deadline.lift();
     const close = (): Promise<void> => {
       deadline[Symbol.dispose]();
@@ -60,6 +60,6 @@ export async function fetchContent(
     deadline[Symbol.dispose]();
     connection.close();
     signal.throwIfAborted();
-    throw error instanceof Error && error.name === 'ApiError' ? error : unreachable(doing, error);
+    throw error instanceof Error && error.name === 'ApiError' ? error : unreachableError(doing, error);
   }
 }

@@ -1,6 +1,6 @@
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { holdersOf } from '../../api/image/image-source.ts';
+import { membersWithImage } from '../../api/image/image-source.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -12,7 +12,7 @@ import type { ImageStore, StoredImage } from './image-store.ts';
 import { importImage, type ImportDeps } from './import-image.ts';
 import { peerSource, type FetchContent } from './peer-source.ts';
 import { planImage } from './plan.ts';
-import { report, reportFailure } from './report-image.ts';
+import { reportImageStatus, reportFailure } from './report-image.ts';
 import { updateImage, type UpdateDeps } from './update-image.ts';
 
 export interface ImageAgentDeps
@@ -71,12 +71,12 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
       case 'keep': {
         // The content arrived by another route, so a pending upload is acknowledged without being read.
         deps.takeUpload(key)?.settle?.();
-        const told = await report(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
+        const told = await reportImageStatus(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
         await removeUnwanted(deps, signal);
         return { recheckMs: (await updateImage(deps, told, signal)) ? progressEveryMs : resyncMs };
       }
       case 'remove':
-        await report(deps, stored, undefined, undefined, signal);
+        await reportImageStatus(deps, stored, undefined, undefined, signal);
         await removeUnwanted(deps, signal);
         return undefined;
     }
@@ -87,7 +87,7 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
 async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortSignal): Promise<WorkResult> {
   const { events, logger, memberName, random, store } = deps;
   const { digest = '' } = stored.status ?? {}; // A fetch is planned only if there is a digest.
-  const holders = holdersOf(stored)
+  const holders = membersWithImage(stored)
     .filter((name) => name !== memberName)
     .map((name) => ({ name, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
@@ -97,7 +97,7 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
   let current = stored;
   for (const { name: member } of holders) {
     const fetching = { name: memberName, state: 'Fetching', message: `from ${member}` } as const;
-    if (!hasFailed) current = await report(deps, current, fetching, undefined, signal);
+    if (!hasFailed) current = await reportImageStatus(deps, current, fetching, undefined, signal);
     let image: StoredImage;
     try {
       image = await store.fetch(peerSource(deps, stored, member), digest, signal);
@@ -110,7 +110,7 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
     }
     events.record(stored, 'Normal', 'Fetched', `fetched from ${member}, ${image.sizeBytes} bytes`);
     // A write conflict here is not a failed fetch: the image is stored, and the next reconcile reports it.
-    await report(deps, current, { name: memberName, state: 'Ready' }, image, signal);
+    await reportImageStatus(deps, current, { name: memberName, state: 'Ready' }, image, signal);
     return { recheckMs: resyncMs };
   }
   const reason = failures.length === 0 ? 'no other member has it' : failures.join('; ');

@@ -15,7 +15,7 @@ import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 import { isHostFailure } from './is-host-failure.ts';
-import { checkSplit } from './check-split.ts';
+import { checkMetadataBoundary } from './check-metadata-boundary.ts';
 import { detectCompression } from './compression.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
 import { checkDisk } from '../storage/content/unpack-disk.ts';
@@ -201,7 +201,7 @@ async function receive(
     const type =
       metadata === ofPlainDisk
         ? undefined
-        : await checkSplit(deps.commands, described, metadataBytes !== undefined, signal);
+        : await checkMetadataBoundary(deps.commands, described, metadataBytes !== undefined, signal);
     const manifest: Manifest = {
       digest,
       sizeBytes,

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { originalOf } from '../../api/sharing.ts';
+import { originalOfSharedCopy } from '../../api/sharing.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { nameSource } from '../../api/image/image-source.ts';
+import { formatImageSource } from '../../api/image/image-source.ts';
 import { pickRequirements } from '../../api/image/requirements.ts';
 import { keyOf } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
@@ -17,7 +17,7 @@ import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, ReportProgress } from '../jobs.ts';
-import { findWrongType } from './find-wrong-type.ts';
+import { findInstanceTypeMismatch } from './find-instance-type-mismatch.ts';
 import { readImageQuota, type CheckSize } from './image-quota.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
 import {
@@ -26,10 +26,10 @@ import {
   type IdentifiedSource,
   type Rejections,
 } from './rejected-sources.ts';
-import { report as notify, reportFailure } from './report-image.ts';
+import { reportImageStatus as notify, reportFailure } from './report-image.ts';
 
 /** Opens the image's source. `wantedDigest` selects one of several versions. */
-export type OpenSource = (
+export type OpenImageSource = (
   image: Image,
   wantedDigest: string | undefined,
   reportProgress: ReportProgress,
@@ -48,7 +48,7 @@ export interface ImageSource extends ContentSource, IdentifiedSource {
 export interface ImportDeps extends AgentTools {
   readonly images: Pick<Informer<Image>, 'list'>;
   readonly store: Pick<ImageStore, 'add' | 'find'>;
-  readonly openSource: OpenSource;
+  readonly openSource: OpenImageSource;
   /** Takes the upload that a client is offering for the image with this key. */
   readonly takeUpload: (key: string) => ImageSource | undefined;
   readonly hasUpload: (key: string) => boolean;
@@ -102,7 +102,7 @@ export async function importImage(
   // A client that offers an upload is waiting for the result.
   const waitMs = deps.hasUpload(key) ? 0 : (failure?.retryAtMs ?? 0) - clock.monotonicMs();
   if (waitMs > 0 && isDeepStrictEqual(failure?.desired, attemptOf(stored))) return { recheckMs: waitMs };
-  const request = { on: key, doing: `importing ${nameSource(stored)}`, wake: () => wake(key) };
+  const request = { on: key, doing: `importing ${formatImageSource(stored)}`, wake: () => wake(key) };
   try {
     const progress = jobs.find(request);
     if (progress !== undefined) {
@@ -163,7 +163,7 @@ function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unkn
 }
 
 /** Extends a check of a download's size, so that it also renews the deadline. */
-export function renewWithSize(
+export function withDeadlineRenewal(
   deadline: Deadline,
   check: (sizeBytes: number) => void,
 ): (sizeBytes: number) => void {
@@ -183,9 +183,9 @@ async function bring(
   signal: AbortSignal,
 ): Promise<void> {
   const { arrivals, clock, failures, openSource } = deps;
-  using deadline = createDeadline(clock, longestImportMs, `importing ${nameSource(stored)}`, signal);
+  using deadline = createDeadline(clock, longestImportMs, `importing ${formatImageSource(stored)}`, signal);
   const wanted = stored.status?.digest ?? stored.spec.digest;
-  const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, signal));
+  const checkSize = withDeadlineRenewal(deadline, await readImageQuota(deps.clusterApi, stored, signal));
   try {
     if (await takeFromBeside(deps, stored, { wanted, checkSize }, signal)) return;
   } catch (error) {
@@ -193,7 +193,7 @@ async function bring(
     throw error;
   }
   const source = await openSource(stored, wanted, reportProgress, deadline.signal);
-  using arrival = holdArrival(arrivals);
+  using arrival = blockImageRemoval(arrivals);
   try {
     const image = await addImage(
       deps,
@@ -221,7 +221,7 @@ export function addImage(
 ): Promise<StoredImage> {
   const add = async (): Promise<StoredImage> => {
     const image = await store.add(source, source.digest, signal);
-    const wrong = findWrongType(stored, image);
+    const wrong = findInstanceTypeMismatch(stored, image);
     if (wrong !== undefined) throw new HostError('NotSupported', `checking ${source.description}: ${wrong}`);
     return { ...image, properties: { ...image.properties, ...source.properties } };
   };
@@ -229,7 +229,7 @@ export function addImage(
 }
 
 /** Prevents the removal of any content on this member, from `begin` until it is disposed. */
-export function holdArrival(arrivals: Arrivals) {
+export function blockImageRemoval(arrivals: Arrivals) {
   const own = { running: 0 };
   const begin = (): void => {
     own.running = 1;
@@ -258,7 +258,7 @@ async function takeFromBeside(
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;
   // A shared copy's origin can be trusted: admission lets only the sharing controller mark a copy and write its spec.
-  const origin = originalOf(stored) === undefined ? namespace : defaultNamespace;
+  const origin = originalOfSharedCopy(stored) === undefined ? namespace : defaultNamespace;
   const twins = deps.images
     .list()
     .filter(
@@ -266,10 +266,10 @@ async function takeFromBeside(
         metadata.namespace === origin && metadata.uid !== uid && status?.digest === wanted,
     );
   if (wanted === undefined || twins.length === 0) return false;
-  using arrival = holdArrival(deps.arrivals);
+  using arrival = blockImageRemoval(deps.arrivals);
   arrival.begin();
   const known = await deps.store.find(wanted);
-  if (known === undefined || findWrongType(stored, known) !== undefined) return false;
+  if (known === undefined || findInstanceTypeMismatch(stored, known) !== undefined) return false;
   checkSize(known.sizeBytes);
   // An image's requirements come from its remote's index, not its content, so copy them from the Images with this digest.
   const requirements = twins.flatMap(({ status }) => Object.entries(pickRequirements(status?.properties)));

@@ -5,12 +5,12 @@ import type { Image } from '../../api/generated/image.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { ImageSource, OpenSource } from './import-image.ts';
+import type { ImageSource, OpenImageSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
 import { openRegistrySource, type Registries } from './oci/registry-source.ts';
-import { download, identifyFile, type WantedFile } from './remote/download.ts';
+import { download, fetchFileVersionTag, type WantedFile } from './remote/download.ts';
 import { findFile, listRemoteImages } from './remote/list-remote-images.ts';
-import type { Web } from './remote/open-url.ts';
+import type { HttpClientDeps } from './remote/open-url.ts';
 import {
   chooseImage,
   matchFingerprint,
@@ -21,7 +21,7 @@ import {
 import type { ResolvePath } from '../host-paths.ts';
 
 export interface SourceDeps {
-  readonly web: Web;
+  readonly web: HttpClientDeps;
   /** Holds the files to import, in one directory per namespace. */
   readonly importDirectory: string;
   /** Absent where instances are simulated. */
@@ -44,7 +44,7 @@ export interface SourceDeps {
 
 const maxBytes = 32 * 1024 ** 3;
 
-export function createSourceOpener(deps: SourceDeps): OpenSource {
+export function createSourceOpener(deps: SourceDeps): OpenImageSource {
   return async (image, digest, report, signal) => {
     const {
       metadata: { namespace = 'default' },
@@ -90,7 +90,7 @@ interface WantedImage {
 }
 
 async function findInRemote(
-  web: Web,
+  web: HttpClientDeps,
   wanted: WantedImage,
   report: ReportProgress,
   signal: AbortSignal,
@@ -164,7 +164,7 @@ function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemo
 
 /** Concatenates the files into one stream. */
 function openFiles(
-  web: Web,
+  web: HttpClientDeps,
   files: readonly WantedFile[],
   report: ReportProgress,
   digest = '',
@@ -184,7 +184,7 @@ function openFiles(
     async identify(signal) {
       const parts = [digest];
       for (const { url } of files)
-        parts.push(url, identities.get(url) ?? (await identifyFile(web, url, signal)));
+        parts.push(url, identities.get(url) ?? (await fetchFileVersionTag(web, url, signal)));
       return parts.join('\n');
     },
   };

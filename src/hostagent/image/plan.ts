@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, isRefreshWanted, holdersOf } from '../../api/image/image-source.ts';
-import { saysRejected } from '../../api/legacy-messages.ts';
+import { importingMemberOf, isRefreshWanted, membersWithImage } from '../../api/image/image-source.ts';
+import { isUpdateRejectedMessage } from '../../api/legacy-messages.ts';
 
 /** This member's next action for one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';
@@ -14,7 +14,7 @@ export function planImage(
 ): ImagePlan {
   const { status = {} } = image;
   const isListed = status.members?.some(({ name }) => name === memberName) ?? false;
-  const isSource = importerOf(image) === memberName;
+  const isSource = importingMemberOf(image) === memberName;
   const isWanted = isSource || status.wantedMembers?.includes(memberName) === true;
   if (isWanted && !mayTearDown) return isHere ? 'keep' : planArrival(image, memberName, isSource);
   return isListed ? 'remove' : 'nothing';
@@ -22,7 +22,7 @@ export function planImage(
 
 function planArrival(image: Image, memberName: string, isSource: boolean): ImagePlan {
   const { status = {} } = image;
-  const hasHolder = holdersOf(image).some((name) => name !== memberName);
+  const hasHolder = membersWithImage(image).some((name) => name !== memberName);
   if (status.digest !== undefined && hasHolder) return 'fetch';
   // No other member has a copy, so the importing member imports again from the image's source, which may still exist.
   if (isSource) return 'import';
@@ -34,7 +34,7 @@ const retryUpdateMs = 15 * 60_000;
 /** Whether this member should check for a newer version now. An interval of 0 disables automatic checks. */
 export function isUpdateDue(image: Image, memberName: string, nowMs: number, intervalMs: number): boolean {
   const { metadata, spec, status = {} } = image;
-  if (importerOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
+  if (importingMemberOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
   // An image from a snapshot can be refreshed only on the snapshot's member, so wait until the controller has chosen it.
   const isImporterKnown =
     spec.source.snapshot === undefined ||
@@ -47,5 +47,5 @@ export function isUpdateDue(image: Image, memberName: string, nowMs: number, int
 
 function isWorthRetrying(status: Image['status']): boolean {
   const last = findCondition(status, 'UpToDate');
-  return last !== undefined && last.status !== 'True' && !(status?.updateRejected ?? saysRejected(last));
+  return last !== undefined && last.status !== 'True' && !(status?.updateRejected ?? isUpdateRejectedMessage(last));
 }

@@ -11,9 +11,9 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import { describeMetadata } from './describe-metadata.ts';
+import { buildMetadataTarball } from './build-metadata-tarball.ts';
 import type { ImageSource } from './import-image.ts';
-import type { KeptTemplates } from './template/kept-templates.ts';
+import type { ImageTemplateStore } from './template/image-template-store.ts';
 import { withLxdNames } from '../../api/formats/lxd-name.ts';
 
 export interface PublishDeps {
@@ -22,7 +22,7 @@ export interface PublishDeps {
   readonly images: Pick<Informer<Image>, 'get'>;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly disks: Pick<InstanceDisks, 'packSnapshot'>;
-  readonly templates: Pick<KeptTemplates, 'find'>;
+  readonly templates: Pick<ImageTemplateStore, 'find'>;
 }
 
 export interface SnapshotContent extends ImageSource {
@@ -64,7 +64,7 @@ export async function publishSnapshot(
   const { digest, properties } = findOrigin(deps, namespace, snapshot) ?? {};
   const { [idCountProperty]: _idCount, ...inherited } = properties ?? {};
   const own = idCount === undefined ? {} : { [idCountProperty]: `${idCount}` };
-  const metadata = describeMetadata({
+  const metadata = buildMetadataTarball({
     architecture: machine(),
     createdAtMs: Date.parse(takenAt),
     properties: { ...inherited, ...own, description: `Made from ${withLxdNames(name)}` },

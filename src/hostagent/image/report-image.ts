@@ -1,10 +1,10 @@
 import type { Image, ImageStatus, ImageStatusMember } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { importerOf } from '../../api/image/image-source.ts';
-import { withEntries } from '../../api/member-report.ts';
+import { importingMemberOf } from '../../api/image/image-source.ts';
+import { withMemberStatusEntries } from '../../api/member-report.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, setAgentCondition, type AgentTools } from '../agent-tools.ts';
-import { reportEntry } from '../report-entry.ts';
+import { reportMemberStatusEntry } from '../report-member-status-entry.ts';
 import type { StoredImage } from './image-store.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
 
@@ -22,7 +22,7 @@ export async function reportFailure(
     deps.events.record(stored, 'Warning', importReason ?? 'FetchFailed', message);
   const imported =
     importReason === undefined ? undefined : ({ status: 'False', reason: importReason, message } as const);
-  await report(
+  await reportImageStatus(
     deps,
     stored,
     { name: deps.memberName, state: 'Failed', message },
@@ -33,7 +33,7 @@ export async function reportFailure(
 }
 
 /** Writes this member's entry in the Image's status, and also the image's details if the status has no digest yet. */
-export async function report(
+export async function reportImageStatus(
   deps: AgentTools,
   stored: Image,
   part: ImageStatusMember | undefined,
@@ -43,9 +43,9 @@ export async function report(
 ): Promise<Image> {
   const isFirst = image !== undefined && stored.status?.digest === undefined;
   // The importer writes other fields too, and needs the new resourceVersion for that.
-  if (importerOf(stored) !== deps.memberName && !isFirst && imported === undefined)
-    return reportEntry(deps, resource, stored, part, signal);
-  const draft = withEntries(structuredClone(stored), new Map([[deps.memberName, part]]));
+  if (importingMemberOf(stored) !== deps.memberName && !isFirst && imported === undefined)
+    return reportMemberStatusEntry(deps, resource, stored, part, signal);
+  const draft = withMemberStatusEntries(structuredClone(stored), new Map([[deps.memberName, part]]));
   const status = (draft.status ??= {});
   if (isFirst) Object.assign(status, describeContent(image));
   if (imported !== undefined) setAgentCondition(draft, status, 'Imported', imported, deps.clock.now());

@@ -3,7 +3,7 @@ import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
-import { nameSource } from '../../api/image/image-source.ts';
+import { formatImageSource } from '../../api/image/image-source.ts';
 import { keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -12,7 +12,7 @@ import { commitDraft, setAgentCondition } from '../agent-tools.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
-import { addImage, holdArrival, longestImportMs, type ImportDeps, renewWithSize } from './import-image.ts';
+import { addImage, blockImageRemoval, longestImportMs, type ImportDeps, withDeadlineRenewal } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { PermanentFailure } from './rejected-sources.ts';
 import { describeContent } from './report-image.ts';
@@ -31,7 +31,7 @@ export async function updateImage(deps: UpdateDeps, stored: Image, signal: Abort
   const isDue = (image: Image): boolean => isUpdateDue(image, memberName, clock.now(), updateIntervalMs());
   if (!isDue(stored)) return false;
   const key = keyOf(stored);
-  const request = { on: key, doing: `updating from ${nameSource(stored)}`, wake: () => wake(key) };
+  const request = { on: key, doing: `updating from ${formatImageSource(stored)}`, wake: () => wake(key) };
   const message = jobs.find(request);
   if (message !== undefined) {
     const draft = structuredClone(stored);
@@ -59,13 +59,13 @@ async function bringNewest(
   signal: AbortSignal,
 ): Promise<void> {
   const { arrivals, clock, events, openSource } = deps;
-  using deadline = createDeadline(clock, longestImportMs, `updating from ${nameSource(stored)}`, signal);
-  using arrival = holdArrival(arrivals);
+  using deadline = createDeadline(clock, longestImportMs, `updating from ${formatImageSource(stored)}`, signal);
+  using arrival = blockImageRemoval(arrivals);
   let newer: StoredImage | undefined;
   let conditionText: ConditionText;
   let updateRejected: boolean | undefined;
   try {
-    const checkSize = renewWithSize(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
+    const checkSize = withDeadlineRenewal(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
     const source = await openSource(stored, undefined, notify, deadline.signal);
     if (source.digest !== stored.status?.digest)
       newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);

@@ -4,10 +4,10 @@ import { findStartBlocker } from '../../api/instance/start-blocker.ts';
 import { uidOf } from '../agent-tools.ts';
 import type { DeviceSpec, DeviceProblem, Attachment } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
-import type { Uses, Watches } from './instance-tools.ts';
+import type { PickTools, PickInformers } from './instance-tools.ts';
 import type { Pass } from './pass.ts';
 import { type PlannedStep, killedMessage } from './plan.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { attachDevice, isProblem, type DeviceDrivers } from '../device/attach-device.ts';
 import { writeTemplates, type TemplateDeps } from '../image/template/write-templates.ts';
 import { prepareSeed, type SeedDeps } from './cloud-init/prepare-seed.ts';
@@ -18,7 +18,7 @@ import type { RestartPolicy } from './start/restart-policy.ts';
 import { findStartObstacle, type StartObstacleDeps } from './start/start-obstacle.ts';
 import { type DependencyDeps, findAwaitedDependency } from './start/await-dependencies.ts';
 
-export type ApplyPlanDeps = PrepareStepDeps & Uses<'disks' | 'kept' | 'memberName'> & Watches<'members'>;
+export type ApplyPlanDeps = PrepareStepDeps & PickTools<'disks' | 'kept' | 'memberName'> & PickInformers<'members'>;
 
 /** The live changes of a running instance. They are independent of each other. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
@@ -68,7 +68,7 @@ export async function applyPlan(deps: ApplyPlanDeps, pass: Pass, signal: AbortSi
   return trouble === undefined;
 }
 
-/** Returns the disks that the instance starts to use with this step, by their names in `StartGate`. */
+/** Returns the disks that the instance starts to use with this step, by their names in `InstanceStartLock`. */
 function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readonly string[] {
   const pathsOf = (device: DeviceSpec): readonly string[] => ('base' in device ? [device.base] : []);
   if (planned.action === 'plug') return pathsOf(planned.device);
@@ -185,7 +185,7 @@ async function prepareStart(
   if (obstacle !== undefined) return obstacle;
   await deps.driver.supply(planned.name, parts.inputs && pass.inputs?.values, signal);
   if (isRestart) deps.events.record(pass.stored, 'Warning', 'Exited', 'exited and is being restarted');
-  const { restartPolicy = 'Always' } = expandPresent(pass.stored, pass.world.getProfile).boot;
+  const { restartPolicy = 'Always' } = expandWithExistingProfiles(pass.stored, pass.world.getProfile).boot;
   return {
     ...planned,
     attachments,

@@ -1,25 +1,25 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import type { HostAccess } from '../../api/instance/host-access.ts';
-import { isHeld } from '../../api/placement/evacuation.ts';
+import { mustStayStopped } from '../../api/placement/evacuation.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
-import { findNodes } from '../device/find-nodes.ts';
-import { findJoined } from '../move/finish-join.ts';
-import { awaitingRelease, withJoinedVolumes } from '../move/joined-disks.ts';
+import { findDeviceNodes } from '../device/find-device-nodes.ts';
+import { findDiskAwaitingHandover } from '../move/finish-shared-disk-handover.ts';
+import { awaitingDiskReleaseMessage, withLiveMigratedVolumes } from '../move/joined-disks.ts';
 import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
 import { hasInputs } from './backend/has-inputs.ts';
 import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
-import type { Uses } from './instance-tools.ts';
-import { type KeepRunningDeps, detachLostDevices, keepRunning } from './keep-running.ts';
+import type { PickTools } from './instance-tools.ts';
+import { type InstanceDriftRepairDeps, detachLostDevices, enableInstanceDriftRepair } from './enable-instance-drift-repair.ts';
 import { checkLiveness } from './liveness/check-liveness.ts';
 import { hostNameOf, volumeName } from './names.ts';
 import type { Pass } from './pass.ts';
 import {
-  findRestart,
+  findRestartOperation,
   hasEndedByItself,
   withLifecycle,
   planWithRestarts,
@@ -33,10 +33,10 @@ import {
   type InstanceParts,
   type Resolution,
 } from './spec/resolve-instance.ts';
-import { worldOf } from './spec/world-of.ts';
+import { createReferenceLookup } from './spec/create-reference-lookup.ts';
 import { findBootEntry } from './start/boot-order.ts';
 import { decideLifecycle } from './start/decide-lifecycle.ts';
-import { findHold } from './start/find-hold.ts';
+import { findKeepStoppedReason } from './start/find-keep-stopped-reason.ts';
 import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
 import { reconcileStrays, type StrayDeps } from './strays/reconcile-strays.ts';
 import { ownsContainer } from './strays/owns-container.ts';
@@ -47,11 +47,11 @@ export type ConvergeDeps = DetachNicsDeps &
   ReportStatusDeps &
   StrayDeps &
   ApplyPlanDeps &
-  KeepRunningDeps &
+  InstanceDriftRepairDeps &
   LifecycleDeps &
-  Uses<'drains' | 'liveness'>;
+  PickTools<'drains' | 'liveness'>;
 
-type RootDiskDeps = Omit<PrepareDiskDeps, 'isDraining'> & Uses<'drains'>;
+type RootDiskDeps = Omit<PrepareDiskDeps, 'isDraining'> & PickTools<'drains'>;
 
 interface LifecycleDeps {
   readonly readHostBoot: () => Promise<string>;
@@ -78,7 +78,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
 const roundsMax = 3;
 const joinedRecheckMs = 200;
 
-type InputDeps = Uses<'driver' | 'inputSources'>;
+type InputDeps = PickTools<'driver' | 'inputSources'>;
 
 /** Brings the instance on this host to its desired state, and reports its status. */
 export async function converge(
@@ -88,14 +88,14 @@ export async function converge(
 ): Promise<WorkResult> {
   const { driver } = deps;
   const hostName = hostNameOf(stored);
-  const joinedDisk = await findJoined(deps, stored);
-  const world = withJoinedVolumes(worldOf(deps, stored.metadata), joinedDisk?.joined.volumes);
+  const joinedDisk = await findDiskAwaitingHandover(deps, stored);
+  const world = withLiveMigratedVolumes(createReferenceLookup(deps, stored.metadata), joinedDisk?.joined.volumes);
   const pass: Pass = {
     stored,
     hostName,
     world,
     resolution: await withHostNodes(resolveInstance(stored, world), world.hostAccess),
-    hold: findHold(stored, world),
+    hold: findKeepStoppedReason(stored, world),
     observed: undefined,
     plan: { steps: [] },
     ...(joinedDisk && { disk: joinedDisk }),
@@ -112,7 +112,7 @@ export async function converge(
   }
   if (await detachRemovedNics(deps, stored, pass.observed, signal))
     pass.observed = await driver.observe(hostName, signal);
-  await keepRunning(deps, pass, signal).catch((error: unknown) => (failure ??= error));
+  await enableInstanceDriftRepair(deps, pass, signal).catch((error: unknown) => (failure ??= error));
   updateBootOrder(deps, pass);
   const recheckMs = await reportStatus(deps, pass, failure, signal);
   // Rethrown, so that the queue's backoff schedules the retry.
@@ -146,7 +146,7 @@ async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Pro
   const { hold, observed, stored, world } = pass;
   const state = observed?.state ?? 'Stopped';
   pass.lifecycle = decideLifecycle(withLifecycle(pass), {
-    settings: expandPresent(stored, world.getProfile),
+    settings: expandWithExistingProfiles(stored, world.getProfile),
     bootId: await readHostBoot(),
     state: hasEndedByItself(observed) ? 'Exited' : state,
     exit: hasEndedByItself(observed)
@@ -166,7 +166,7 @@ async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSign
   // source releases them.
   if (pass.disk?.joined !== undefined) {
     if (pass.observed?.state === 'Running') pass.rootfs = pass.disk.joined.rootfs;
-    else pass.progress = awaitingRelease;
+    else pass.progress = awaitingDiskReleaseMessage;
     return;
   }
   const isDraining: PrepareDiskDeps['isDraining'] = async (observed) => {
@@ -192,7 +192,7 @@ async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSign
 }
 
 async function planAndApply(
-  deps: LifecycleDeps & PlanDeps & ApplyPlanDeps & Uses<'drains'>,
+  deps: LifecycleDeps & PlanDeps & ApplyPlanDeps & PickTools<'drains'>,
   pass: Pass,
   signal: AbortSignal,
 ): Promise<void> {
@@ -210,14 +210,14 @@ async function planAndApply(
 
 /** Replaces the steps that stop the instance with a wait, until it is drained. */
 async function drainBeforeStop(
-  { drains }: Uses<'drains'>,
+  { drains }: PickTools<'drains'>,
   pass: Pass,
   plan: InstancePlan,
 ): Promise<InstancePlan> {
   const { hostName, observed, stored } = pass;
   const isStopping = plan.steps.some(({ action }) => action === 'requestStop');
   const wait =
-    isStopping && findRestart(stored, observed)?.force !== true
+    isStopping && findRestartOperation(stored, observed)?.force !== true
       ? await drains.wait(stored, observed)
       : undefined;
   if (wait !== undefined) return { steps: plan.steps.filter(({ action }) => action === 'define'), wait };
@@ -231,7 +231,7 @@ async function initializeStoppedDisk(deps: SeedDeps, pass: Pass, signal: AbortSi
 }
 
 function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): void {
-  const entry = isHeld(pass.stored) ? findBootEntry(pass.stored, informers.profiles) : undefined;
+  const entry = mustStayStopped(pass.stored) ? findBootEntry(pass.stored, informers.profiles) : undefined;
   if (entry !== undefined) bootOrder.expect(entry);
   else if (!keepsBootPlace(pass)) bootOrder.note(uidOf(pass.stored), false);
 }
@@ -269,7 +269,7 @@ async function supplyInputs({ driver }: InputDeps, pass: Pass, signal: AbortSign
 async function withHostNodes(resolution: Resolution, access: HostAccess): Promise<Resolution> {
   const known = resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts;
   if (known?.followed === undefined) return resolution;
-  const { nodes, trouble } = await findNodes(known.followed, access);
+  const { nodes, trouble } = await findDeviceNodes(known.followed, access);
   const parts: InstanceParts = { ...known, devices: [...known.devices, ...nodes] };
   if (resolution.kind === 'blocked')
     return { ...resolution, meanwhile: { missingDevices: [], ...resolution.meanwhile, parts } };

@@ -66,7 +66,7 @@ export interface InstanceDriver {
   console(name: string, signal: AbortSignal): Promise<Session>;
 
   /** Present in drivers that run VMs. */
-  readonly memory?: MachineMemory;
+  readonly memory?: VmMemoryOperations;
 
   /** Connects to a VM's VNC server. Rejects like `open`, and with `NotSupported` for a container. */
   readonly screen?: (name: string, signal: AbortSignal) => Promise<Session>;
@@ -81,7 +81,7 @@ export interface InstanceDriver {
    * Runs a file operation in a running or stopped instance, with its root's privileges. The exit code is an errno, or
    * 0. Absent if instances have no files.
    */
-  readonly files?: (name: string, work: FileWork, signal: AbortSignal) => Promise<Session>;
+  readonly files?: (name: string, work: FileOperation, signal: AbortSignal) => Promise<Session>;
 
   /**
    * Calls back with an instance's name within about a second after its init or one of its device processes exits. May
@@ -95,11 +95,11 @@ export interface InstanceRun {
   readonly limits: readonly CgroupSetting[];
   /** The mount points in a container, by the ID of their device. */
   readonly mounts: ReadonlyMap<string, readonly string[]>;
-  readonly helpers?: readonly RunHelper[];
+  readonly helpers?: readonly DeviceHelperProcess[];
 }
 
 /** A process that serves a VM's device. */
-export interface RunHelper {
+export interface DeviceHelperProcess {
   readonly what: string;
   /** 0 if it has exited. */
   readonly pid: number;
@@ -108,11 +108,11 @@ export interface RunHelper {
 }
 
 /** Operations on a running VM's memory. Each rejects with `NotFound` for a container. */
-export interface MachineMemory {
+export interface VmMemoryOperations {
   /** Runs the work while the VM is paused and its memory is saved in its volume. */
   withSaved(name: string, work: () => Promise<void>, signal: AbortSignal): Promise<void>;
   /** Sends the running VM's disk and memory, and leaves it frozen until it is thawed. */
-  send(name: string, target: LiveTarget, signal: AbortSignal): AsyncIterable<Buffer>;
+  send(name: string, target: LiveMigrationTarget, signal: AbortSignal): AsyncIterable<Buffer>;
   /** Whether `send` has left the VM frozen for longer than its limits allow. */
   isOverdue(name: string): boolean;
   /** Whether this process has started a `send`, and the VM is neither thawed nor overdue. */
@@ -123,12 +123,12 @@ export interface MachineMemory {
    */
   endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
   /** Replaces a defined VM's disk and memory with what the source sends. The VM is then frozen, with its NICs disconnected. */
-  receive(name: string, source: LiveSource, signal: AbortSignal): Promise<void>;
+  receive(name: string, source: LiveMigrationSource, signal: AbortSignal): Promise<void>;
   /** For a VM that was received with a shared disk: moves its firmware and TPM state into its volume, once that is attached. */
   settle(name: string, signal: AbortSignal): Promise<void>;
 }
 
-export interface LiveTarget {
+export interface LiveMigrationTarget {
   readonly answers: Readable;
   readonly limits: LiveLimits;
   /** The target opens the same root disk, so it is not sent. */
@@ -137,7 +137,7 @@ export interface LiveTarget {
   readonly run?: string;
 }
 
-export interface LiveSource {
+export interface LiveMigrationSource {
   /** Opens the stream that the source host's `send` produces. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
   readonly report: ReportProgress;
@@ -158,7 +158,7 @@ export interface LogOptions {
 }
 
 /** Paths are absolute, as the instance sees them. */
-export type FileWork =
+export type FileOperation =
   /**
    * Outputs a NUL-terminated `FileEntry` (see `parseFileEntry`), then the file's bytes or a `FileEntry` per directory entry.
    */

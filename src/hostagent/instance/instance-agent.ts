@@ -1,41 +1,41 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
-import { isUnclaimed } from '../../api/healing/run-lease.ts';
-import { findLiveRequest } from '../../api/link/live-transfer.ts';
+import { isRunLeaseUnclaimed } from '../../api/healing/run-lease.ts';
+import { findLiveTransferRequest } from '../../api/link/live-transfer.ts';
 import { defaultNamespace, instanceFinalizer } from '../../api/names.ts';
 import { isHeldForHandover } from '../../api/placement/move.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { setAgentCondition, uidOf, type Reconcile } from '../agent-tools.ts';
-import { arrive, type ArriveDeps } from '../move/arrive.ts';
+import { reconcileIncomingMove, type IncomingMoveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
-import { finishJoin, type FinishJoinDeps } from '../move/finish-join.ts';
+import { finishSharedDiskHandover, type SharedDiskHandoverDeps } from '../move/finish-shared-disk-handover.ts';
 import { revertDiskRename, type RevertRenameDeps } from '../move/revert-disk-rename.ts';
-import { leave } from '../move/leave.ts';
+import { finishMoveOnSource } from '../move/leave.ts';
 import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
-import { settleCopy } from '../move/settle-copy.ts';
+import { promoteCopyToRootDisk } from '../move/promote-copy-to-root-disk.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { takeOverDisk, type TakeOverDiskDeps } from '../move/take-over-disk.ts';
 import { converge, type ConvergeDeps } from './converge.ts';
 import { type SwapRootDeps, swapRootDisk } from './disk/swap-root-disk.ts';
-import type { Watches, Uses } from './instance-tools.ts';
+import type { PickInformers, PickTools } from './instance-tools.ts';
 import { instanceHostName, hostNameOf } from './names.ts';
-import { removeDeleted, type RemoveDeletedDeps } from './remove-instance.ts';
+import { finalizeDeletedInstance, type FinalizeInstanceDeps } from './remove-instance.ts';
 import { commitReport, type CommitReportDeps } from './status/commit-report.ts';
 import { failedProbesOf } from './status/run-probe.ts';
 import { reconcileUnknownInstance } from './strays/reconcile-strays.ts';
 
-type InstanceAgentDeps = ArriveDeps &
+type InstanceAgentDeps = IncomingMoveDeps &
   ConvergeDeps &
   DrainInstanceDeps &
-  FinishJoinDeps &
+  SharedDiskHandoverDeps &
   RevertRenameDeps &
   HandoverDeps &
   LinkedLiveDeps &
-  RemoveDeletedDeps &
+  FinalizeInstanceDeps &
   SwapRootDeps &
   TakeOverDiskDeps &
-  Watches<'arriving' | 'leaving'>;
+  PickInformers<'arriving' | 'leaving'>;
 
 /** Returns undefined to go on to the next step, or a result to end this reconcile. */
 type Step = (
@@ -50,17 +50,17 @@ const wait: WorkResult = {};
 /** The steps for an instance that is placed on this member. Most reconciles do nothing before the last step. */
 const placedSteps: readonly Step[] = [
   // Nothing runs until this member has claimed the instance's run lease. Not even a live-migrated VM is thawed.
-  (_deps, stored) => (isUnclaimed(stored) ? wait : undefined),
+  (_deps, stored) => (isRunLeaseUnclaimed(stored) ? wait : undefined),
   takeOverDisk,
   swapRootDisk,
-  finishJoin,
+  finishSharedDiskHandover,
   (deps, stored, signal) =>
     isHeldForHandover(stored) && stored.status?.move?.live !== true
       ? drainInstance(deps, stored, signal)
       : undefined,
   (deps, stored, signal) => (isHeldForHandover(stored) ? stopForHandover(deps, stored, signal) : undefined),
   (deps, stored) => (awaitsVolumes(deps, stored) ? wait : undefined),
-  settleCopy,
+  promoteCopyToRootDisk,
   moveLiveOverLink,
   converge,
 ];
@@ -71,10 +71,10 @@ const deletionSteps: readonly Step[] = [
   takeOverDisk,
   swapRootDisk,
   revertDiskRename,
-  removeDeleted,
+  finalizeDeletedInstance,
 ];
 
-type DrainInstanceDeps = CommitReportDeps & Uses<'clock' | 'drains' | 'driver'>;
+type DrainInstanceDeps = CommitReportDeps & PickTools<'clock' | 'drains' | 'driver'>;
 
 /** Reconciles one instance that is placed on this member. */
 export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
@@ -82,7 +82,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
     deps.ownReports.forget(key);
     const stored = deps.informers.instances.get(key);
     const arriving = deps.informers.arriving.get(key);
-    if (stored === undefined && isWanted(arriving)) return arrive(deps, arriving, signal);
+    if (stored === undefined && isWanted(arriving)) return reconcileIncomingMove(deps, arriving, signal);
     if (!isWanted(stored)) await forgetRun(deps, key);
     if (!isComingLive(stored)) await deps.arrivals.drop(key);
     if (stored === undefined) {
@@ -91,7 +91,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
       const leaving = deps.informers.leaving.get(key);
       return leaving === undefined
         ? reconcileUnknownInstance(deps, parseKey(key), signal)
-        : leave(deps, leaving, signal);
+        : finishMoveOnSource(deps, leaving, signal);
     }
     for (const step of stored.metadata.deletionTimestamp === undefined ? placedSteps : deletionSteps) {
       const result = await step(deps, stored, signal);
@@ -123,7 +123,7 @@ function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: I
 
 /** Whether the instance is being live-migrated here from another cluster. */
 function isComingLive(instance: Instance | undefined): boolean {
-  return isWanted(instance) && findLiveRequest(instance)?.step === 'Receive' && !isHeldForHandover(instance);
+  return isWanted(instance) && findLiveTransferRequest(instance)?.step === 'Receive' && !isHeldForHandover(instance);
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { constants } from 'node:fs';
 import { isAccessible } from '../../base/is-accessible.ts';
 import { type IdMap, parseIdMap } from '../id-map.ts';
-import { type InstancesShare, readShare } from '../cgroup/host-share.ts';
+import { type CombinedInstanceLimits, readCombinedLimits } from '../cgroup/host-share.ts';
 
 /** The host facts and paths that the generated configuration needs. */
 export interface InstanceHost {
@@ -14,7 +14,7 @@ export interface InstanceHost {
   readonly allowedCpus?: string;
   /** The CPUs that the kernel option `isolcpus` reserves. */
   readonly isolatedCpus?: string;
-  readonly share: InstancesShare;
+  readonly share: CombinedInstanceLimits;
   /** Absent where the kernel has no AppArmor, or `apparmor_parser` is not installed. */
   readonly appArmor?: AppArmorSupport;
   readonly seccompProfile?: string;
@@ -60,7 +60,7 @@ export async function readInstanceHost(): Promise<InstanceHost> {
       (await readText('/sys/fs/cgroup/cpuset/cpuset.effective_cpus')) ||
       cpus,
     isolatedCpus: await readText('/sys/devices/system/cpu/isolated'),
-    share: await readShare(),
+    share: await readCombinedLimits(),
     cgroups: parseCgroupControllers(mounts, unified),
     ...(appArmor && { appArmor }),
     ...(hasProfile ? { seccompProfile } : {}),

@@ -37,11 +37,11 @@ export interface DiskRecord {
   readonly rebuilt?: string | undefined;
   /** The disk's source, set from the disk's creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
   readonly newFrom?: 'copy' | 'image' | undefined;
-  readonly joined?: JoinedDisks | undefined;
+  readonly joined?: LiveMigratedDisks | undefined;
 }
 
 /** The disks of a VM that arrived by a live move, while the source may still have the shared ones open. */
-export interface JoinedDisks {
+export interface LiveMigratedDisks {
   /** The move's `status.move.attempt`. A VM's memory from any other attempt does not match the disks. */
   readonly attempt: string;
   readonly atMs: number;
@@ -121,7 +121,7 @@ function isRecord(value: unknown): value is InstanceRecord {
 /**
  * Keeps what is needed to recreate the object: its metadata, its spec, and the status fields that cannot be observed again.
  */
-export function rememberObject({ apiVersion, kind, metadata, spec, status }: Instance): Instance {
+export function toRecordedInstance({ apiVersion, kind, metadata, spec, status }: Instance): Instance {
   const {
     managedFields: _managedFields,
     resourceVersion: _resourceVersion,
@@ -135,6 +135,6 @@ export function rememberObject({ apiVersion, kind, metadata, spec, status }: Ins
 }
 
 /** Rebuilds the Instance object from its record. */
-export function restoreObject({ object, disk }: InstanceRecord): Instance {
+export function instanceFromRecord({ object, disk }: InstanceRecord): Instance {
   return { ...object, status: { ...object.status, imageDigest: disk?.imageDigest } };
 }

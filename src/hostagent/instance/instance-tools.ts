@@ -11,13 +11,13 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import type { KeptState } from '../drift/kept-state.ts';
+import type { EnforcedHostState } from '../drift/enforced-host-state.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { HealthMonitor } from './health/health-monitor.ts';
 import type { InputSources } from './inputs/input-sources.ts';
 import type { InstanceDisks } from './disk/instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
-import type { Drains } from './drain/drains.ts';
+import type { ConnectionDrainer } from './drain/drains.ts';
 import type { LivenessProbes } from './liveness/liveness-probes.ts';
 
 export interface InstanceInformers {
@@ -51,16 +51,16 @@ interface InstanceTools extends AgentTools {
   readonly inputSources: InputSources;
   readonly records: InstanceRecords;
   /** Undefined where instances are simulated. */
-  readonly kept: KeptState | undefined;
+  readonly kept: EnforcedHostState | undefined;
   readonly health: HealthMonitor;
-  readonly drains: Drains;
+  readonly drains: ConnectionDrainer;
   readonly liveness: LivenessProbes;
   /** Requeues an instance, by its name on this host. */
   readonly wake: (hostName: string) => void;
 }
 
-export type Uses<Name extends keyof InstanceTools> = Pick<InstanceTools, Name>;
+export type PickTools<Name extends keyof InstanceTools> = Pick<InstanceTools, Name>;
 
-export interface Watches<Name extends keyof InstanceInformers> {
+export interface PickInformers<Name extends keyof InstanceInformers> {
   readonly informers: Pick<InstanceInformers, Name>;
 }

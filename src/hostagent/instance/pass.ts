@@ -3,18 +3,18 @@ import type { InstanceObservation } from './driver.ts';
 import type { ResolvedInputs } from './inputs/resolve-inputs.ts';
 import type { DiskRecord } from './instance-records.ts';
 import type { InstancePlan } from './plan.ts';
-import type { Resolution, InstanceWorld } from './spec/resolve-instance.ts';
+import type { Resolution, InstanceReferenceLookup } from './spec/resolve-instance.ts';
 import type { Lifecycle } from './start/decide-lifecycle.ts';
 
 /** One reconcile of an instance: the object as last written, and the facts gathered so far. */
 export interface Pass {
   stored: Instance;
   readonly hostName: string;
-  readonly world: InstanceWorld;
+  readonly world: InstanceReferenceLookup;
   resolution: Resolution;
   observed: InstanceObservation | undefined;
   plan: InstancePlan;
-  /** Why the instance is kept stopped regardless of its spec: see `findHold`. */
+  /** Why the instance is kept stopped regardless of its spec: see `findKeepStoppedReason`. */
   readonly hold?: string | undefined;
   /** Overrides the lifecycle fields of the status, and is written with the next status report. */
   lifecycle?: Lifecycle;

@@ -6,18 +6,18 @@ import type {
   InstanceStatusLivenessFailure,
   InstanceStatusOperation,
 } from '../../api/generated/instance.ts';
-import { isStopForced, nameRun } from '../../api/instance/force-stop.ts';
+import { isStopForced, instanceRunId } from '../../api/instance/force-stop.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
+import { mustStayStopped, isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Clock } from '../../base/clock.ts';
-import { withoutTiedMemory } from './backend/memory-ties.ts';
+import { statelessIfHostBound } from './backend/memory-ties.ts';
 import type { InstanceObservation, RuntimeSpec } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import { planInstance, type DesiredInstance, type InstancePlan } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
 import type { Lifecycle } from './start/decide-lifecycle.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
-import { predictDiskID } from './status/describe-carried-out.ts';
+import { predictDiskID } from './status/build-restore-rebuild-status.ts';
 
 export interface PlanDeps {
   readonly clock: Clock;
@@ -54,14 +54,14 @@ export function planWithRestarts(
       ? buildSpec({ stored, hostName, disk, rootfs, parts: resolution.parts })
       : (isUp && buildMeanwhile({ stored, hostName }, resolution, observed)) || observed?.spec;
   if (spec === undefined) return { steps: [] };
-  const restart = isUp ? findRestart(stored, observed) : undefined;
+  const restart = isUp ? findRestartOperation(stored, observed) : undefined;
   const desired: DesiredInstance = {
-    spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
+    spec: isUp && !mayRefuseStop(stored) ? statelessIfHostBound(spec, observed.runsWith) : spec,
     // An instance with missing dependencies is not started, but keeps running if it already runs.
     isRunning:
       restart === undefined &&
       !(isUp && findLivenessFailure(stored, observed) !== undefined) &&
-      isWantedUp({ stored, hold, lifecycle }) &&
+      shouldBeRunning({ stored, hold, lifecycle }) &&
       (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
     stopGraceMs: isStopForced(stored) || restart?.force === true ? 0 : stopGraceOf(resolution),
@@ -76,12 +76,12 @@ export function planWithRestarts(
 /**
  * Returns the Operation that asks to restart the observed run. It names the run by PID and start time, so it applies only once.
  */
-export function findRestart(
+export function findRestartOperation(
   { status }: Instance,
   observed: InstanceObservation | undefined,
 ): InstanceStatusOperation | undefined {
   const { pid, startedAtMs } = observed ?? {};
-  const run = nameRun({
+  const run = instanceRunId({
     pid,
     startedAt: startedAtMs === undefined ? undefined : formatTimestamp(startedAtMs),
   });
@@ -101,17 +101,17 @@ export function withLifecycle({ stored, lifecycle }: Pick<Looked, 'lifecycle' | 
   return { ...stored, status: { ...stored.status, ...lifecycle } };
 }
 
-export function isWantedUp({
+export function shouldBeRunning({
   stored,
   hold,
   lifecycle,
 }: Pick<Looked, 'hold' | 'lifecycle' | 'stored'>): boolean {
-  return shouldRun(withLifecycle({ stored, lifecycle })) && !isHeld(stored) && hold === undefined;
+  return shouldRun(withLifecycle({ stored, lifecycle })) && !mustStayStopped(stored) && hold === undefined;
 }
 
 /** Only a stop that the owner requested may be refused, because an evacuation would otherwise wait forever. */
 function mayRefuseStop(stored: Instance): boolean {
-  return !shouldRun(stored) && !isHeld(stored) && !isStopForced(stored);
+  return !shouldRun(stored) && !mustStayStopped(stored) && !isStopForced(stored);
 }
 
 /** Returns a status message, without numbers that would change on every reconcile. */

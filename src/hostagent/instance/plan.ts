@@ -100,11 +100,11 @@ export function planRemoval(
   nowMs: number,
 ): InstancePlan<EndingStep> {
   if (observed?.state === 'Stopped') return { steps: [{ action: 'delete', name: observed.name }] };
-  return planEnd(observed, stopGraceMs, nowMs);
+  return planInstanceStop(observed, stopGraceMs, nowMs);
 }
 
 /** Stops the instance over several reconciles. A plan without a wait means that it is not running. */
-export function planEnd(
+export function planInstanceStop(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,
   nowMs: number,
@@ -113,15 +113,15 @@ export function planEnd(
   return observed?.state === 'Running' ? planStop(observed, stopGraceMs, nowMs) : { steps: [] };
 }
 
-/** Like `planEnd`, for an instance that may start here again. It requests a stop, so that the exit is not mistaken for a crash. */
-export function planInterruption(
+/** Like `planInstanceStop`, for an instance that may start here again. It requests a stop, so that the exit is not mistaken for a crash. */
+export function planTemporaryStop(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,
   nowMs: number,
 ): InstancePlan<EndingStep> {
   return observed?.state === 'Running'
     ? planShutdown(observed, stopGraceMs, nowMs)
-    : planEnd(observed, stopGraceMs, nowMs);
+    : planInstanceStop(observed, stopGraceMs, nowMs);
 }
 
 function planStop(observed: InstanceObservation, graceMs: number, nowMs: number): InstancePlan<EndingStep> {

@@ -9,8 +9,8 @@ import { commitDraft, setAgentCondition, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
 import type { Trash } from '../trash/trash.ts';
 import type { RemovalScope } from './disk/instance-disks.ts';
-import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
-import type { Uses } from './instance-tools.ts';
+import { toRecordedInstance, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
+import type { PickTools } from './instance-tools.ts';
 import { hostNameOf, volumeName } from './names.ts';
 import { planRemoval } from './plan.ts';
 import type { RestartPolicy } from './start/restart-policy.ts';
@@ -20,11 +20,11 @@ import { ownsContainer } from './strays/owns-container.ts';
 import type { StrayList } from './strays/stray-list.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
 
-export type RemoveDeps = Uses<'clock' | 'disks' | 'driver' | 'records'>;
+export type RemoveDeps = PickTools<'clock' | 'disks' | 'driver' | 'records'>;
 
-export type RemoveDeletedDeps = RemoveDeps &
+export type FinalizeInstanceDeps = RemoveDeps &
   CommitReportDeps &
-  Uses<'drains' | 'events' | 'liveness'> & {
+  PickTools<'drains' | 'events' | 'liveness'> & {
     readonly readyProbes: ReadyProbes;
     readonly restarts: RestartPolicy;
     readonly strays: StrayList;
@@ -37,8 +37,8 @@ const deletionGraceMs = 0;
 const diskRecheckMs = 200;
 
 /** Removes an instance that is being deleted, and drops its finalizer when nothing of it is left on this host. */
-export async function removeDeleted(
-  deps: RemoveDeletedDeps,
+export async function finalizeDeletedInstance(
+  deps: FinalizeInstanceDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -48,10 +48,10 @@ export async function removeDeleted(
   try {
     const record = await deps.records.get(volumeName(hostName, uid));
     const known =
-      record === undefined || record === 'unreadable' ? { uid, object: rememberObject(stored) } : record;
+      record === undefined || record === 'unreadable' ? { uid, object: toRecordedInstance(stored) } : record;
     const waitMs =
       (await moveToTrash(deps, stored, known, signal)) ??
-      (await removeForGood(deps, hostName, { ...known, isDeletedForAll: true }, signal));
+      (await removeInstancePermanently(deps, hostName, { ...known, isDeletedForAll: true }, signal));
     if (waitMs !== undefined) return { recheckMs: waitMs };
   } catch (error) {
     signal.throwIfAborted();
@@ -73,7 +73,7 @@ export async function removeDeleted(
 
 /** Stops the instance, and keeps its disk. The removal that follows leaves that disk alone. Returns the delay until the next check. */
 async function moveToTrash(
-  deps: RemoveDeletedDeps,
+  deps: FinalizeInstanceDeps,
   stored: Instance,
   { disk, isDeleted }: InstanceRecord,
   signal: AbortSignal,
@@ -88,7 +88,7 @@ async function moveToTrash(
     return undefined;
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
-  const waitMs = await removeGuest(deps, hostName, volume, signal);
+  const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return waitMs;
   await disks.giveUp(volume);
   if (
@@ -104,7 +104,7 @@ async function moveToTrash(
 }
 
 async function reportFailure(
-  deps: RemoveDeletedDeps,
+  deps: FinalizeInstanceDeps,
   stored: Instance,
   problem: string,
   signal: AbortSignal,
@@ -122,7 +122,7 @@ async function reportFailure(
  * Removes an instance whose deletion the API or an operator has requested. The request is recorded before the
  * first step, so that leftovers can be removed later even if the object or the requester is gone.
  */
-export async function removeForGood(
+export async function removeInstancePermanently(
   deps: RemoveDeps,
   hostName: string,
   known: InstanceRecord,
@@ -168,7 +168,7 @@ export async function removeFromHost(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { disks, records } = deps;
-  const waitMs = await removeGuest(deps, hostName, id, signal);
+  const waitMs = await removeInstanceKeepDisk(deps, hostName, id, signal);
   if (waitMs !== undefined) return waitMs;
   const record = await records.get(id);
   const disk = record === 'unreadable' ? undefined : record?.disk;
@@ -180,7 +180,7 @@ export async function removeFromHost(
 }
 
 /** Removes the container or VM, but not its disk. Returns the delay until the next check, or undefined when it is gone. */
-export async function removeGuest(
+export async function removeInstanceKeepDisk(
   { clock, driver, records }: RemoveDeps,
   hostName: string,
   id: string,

@@ -11,8 +11,8 @@ import { mayBePausedByMove } from '../move/paused-by-move.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { InstanceRecords } from './instance-records.ts';
 import { instanceHostName, parseInstanceHostName, volumeName } from './names.ts';
-import { planEnd } from './plan.ts';
-import { afterDependencies, indexDependencies } from '../../api/instance/dependencies.ts';
+import { planInstanceStop } from './plan.ts';
+import { withDependencyBootPriority, indexDependencies } from '../../api/instance/dependencies.ts';
 
 /** How an instance is stopped when its host shuts down. */
 export interface StopOrder {
@@ -40,7 +40,7 @@ export function listStopOrders(
   profiles: readonly Profile[],
 ): ReadonlyMap<string, StopOrder> {
   const byKey = new Map(profiles.map((profile) => [keyOf(profile), profile]));
-  const bootOf = afterDependencies((instance) => {
+  const bootOf = withDependencyBootPriority((instance) => {
     const expansion = expandInstance(instance, (name) => byKey.get(keyInNamespaceOf(instance, name)));
     return bootSettings(expansion.kind === 'expanded' ? expansion.instance.boot : (instance.spec.boot ?? {}));
   }, indexDependencies(instances));
@@ -120,7 +120,7 @@ async function stopOne(
 ): Promise<void> {
   const untilMs = clock.monotonicMs() + graceMs + killedMs;
   for (;;) {
-    const { steps, wait } = planEnd(await driver.observe(name, signal), graceMs, clock.now());
+    const { steps, wait } = planInstanceStop(await driver.observe(name, signal), graceMs, clock.now());
     for (const step of steps) await driver.apply(step, signal);
     if (wait === undefined) return;
     if (clock.monotonicMs() > untilMs)

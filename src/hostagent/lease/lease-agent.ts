@@ -13,7 +13,7 @@ import { commitDraft, setAgentCondition, uidOf, type AgentTools } from '../agent
 import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { parseInstanceHostName, volumeName } from '../instance/names.ts';
-import type { GuardReport } from './guard.ts';
+import type { LeaseWatchdogReport } from './guard.ts';
 import { renewLeases, returnLeases, type RunLeasesDeps } from './run-leases.ts';
 
 export interface LeaseAgentDeps extends AgentTools, RunLeasesDeps {
@@ -62,7 +62,7 @@ export function createLeaseLoop(deps: LeaseAgentDeps) {
   return { queue, keys: mergeKeys(ownKeys(informers.members), onLeases) };
 }
 
-async function renew(deps: LeaseAgentDeps, signal: AbortSignal): Promise<GuardReport | undefined> {
+async function renew(deps: LeaseAgentDeps, signal: AbortSignal): Promise<LeaseWatchdogReport | undefined> {
   const { driver, guard, informers, memberName, wake } = deps;
   const watchdog = informers.members.get(memberName)?.spec.watchdog;
   // The guard may have been killed. It is checked first, so that this also happens while the API is unreachable.
@@ -74,7 +74,7 @@ async function renew(deps: LeaseAgentDeps, signal: AbortSignal): Promise<GuardRe
 async function notify(
   deps: LeaseAgentDeps,
   stored: Member,
-  report: GuardReport | undefined,
+  report: LeaseWatchdogReport | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const draft = structuredClone(stored);
@@ -88,7 +88,7 @@ async function notify(
   await commitDraft(deps, members, stored, draft, signal);
 }
 
-function describeWatchdog(report: GuardReport | undefined): Parameters<typeof setAgentCondition>[3] {
+function describeWatchdog(report: LeaseWatchdogReport | undefined): Parameters<typeof setAgentCondition>[3] {
   if (report === undefined)
     return { status: 'False', reason: 'NoLeases', message: 'no instance here has a run lease' };
   if (report.isArmed) return { status: 'True', reason: 'Armed', message: '' };

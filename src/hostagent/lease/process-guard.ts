@@ -8,10 +8,10 @@ import type { CommandRunner } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { cgroupBaseOf } from '../cgroup/cgroup-places.ts';
-import type { Guard } from './guard.ts';
+import type { LeaseWatchdog } from './guard.ts';
 import { leaseDirectoryOf } from './lease-directory.ts';
 
-export interface ProcessGuardDeps {
+export interface WatchdogProcessDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
   /** The directory of the member's instances. */
@@ -28,7 +28,7 @@ const timeoutMs = 5_000;
  * Runs the guard as a separate process; `native/muster-guard/muster-guard.c` describes its files. They are in
  * memory, so the synchronous calls here do not block.
  */
-export function createProcessGuard({ commands, clock, directory }: ProcessGuardDeps): Guard {
+export function createWatchdogProcess({ commands, clock, directory }: WatchdogProcessDeps): LeaseWatchdog {
   const dir = leaseDirectoryOf(directory);
   const names = existsSync(dir) ? readdirSync(dir).filter((name) => !name.startsWith('.')) : [];
   const leases = new Map(names.map((name) => [name, Number(readFileSync(join(dir, name), 'utf8')) * 1_000]));

@@ -1,13 +1,13 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
-import { findRunLease, isUnclaimed, runLeaseMs, type RunLease } from '../../api/healing/run-lease.ts';
+import { findRunLease, isRunLeaseUnclaimed, runLeaseMs, type RunLease } from '../../api/healing/run-lease.ts';
 import { commitDraft, type AgentTools } from '../agent-tools.ts';
 import { hostNameOf } from '../instance/names.ts';
-import type { Guard, GuardReport } from './guard.ts';
+import type { LeaseWatchdog, LeaseWatchdogReport } from './guard.ts';
 
 export interface RunLeasesDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
-  readonly guard: Guard;
+  readonly guard: LeaseWatchdog;
 }
 
 export interface Renewal {
@@ -26,7 +26,7 @@ export async function renewLeases(
   deps: RunLeasesDeps,
   { watchdog, isDefined, wake }: Renewal,
   signal: AbortSignal,
-): Promise<GuardReport | undefined> {
+): Promise<LeaseWatchdogReport | undefined> {
   const { guard } = deps;
   const askedMs = guard.nowMs();
   const placed = await listPlaced(deps, signal);
@@ -58,8 +58,8 @@ export async function returnLeases(deps: RunLeasesDeps, signal: AbortSignal): Pr
 }
 
 /** Whether the instance needs no lease, or has one that has not expired. */
-export function mayRun(guard: Pick<Guard, 'list' | 'nowMs'>, instance: Instance): boolean {
-  if (isUnclaimed(instance)) return false;
+export function mayRun(guard: Pick<LeaseWatchdog, 'list' | 'nowMs'>, instance: Instance): boolean {
+  if (isRunLeaseUnclaimed(instance)) return false;
   const untilMs = guard.list().get(hostNameOf(instance));
   return untilMs === undefined ? findRunLease(instance) === undefined : guard.nowMs() < untilMs;
 }

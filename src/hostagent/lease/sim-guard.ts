@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Guard } from './guard.ts';
+import type { LeaseWatchdog } from './guard.ts';
 
 /** The guard for simulated instances: one timer per lease. */
-export function createSimGuard(
+export function createSimLeaseWatchdog(
   clock: Pick<Clock, 'after' | 'monotonicMs'>,
   kill: (name: string) => void,
-): Guard {
+): LeaseWatchdog {
   const leases = new Map<string, number>();
   return {
     nowMs: () => clock.monotonicMs(),

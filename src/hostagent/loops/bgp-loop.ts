@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { burstKeys, mergeKeys } from '../../runtime/key-stream.ts';
+import { debouncedKeys, mergeKeys } from '../../runtime/key-stream.ts';
 import { BgpAgent } from '../bgp/bgp-agent.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -45,9 +45,9 @@ export function createBgpLoop(
   // Runs even if no network uses BGP, because a speaker may have outlived its network.
   queue.add(memberName);
   const follow = <T extends KubernetesObject>(informer: Informer<T>) =>
-    burstKeys(informer, isWanted, () => [memberName], { quietMs, clock });
+    debouncedKeys(informer, isWanted, () => [memberName], { quietMs, clock });
   const keys = mergeKeys(
-    burstKeys(
+    debouncedKeys(
       networks,
       ({ before, after }) => (before?.spec.bgp ?? after?.spec.bgp) !== undefined || isWanted(),
       () => [memberName],

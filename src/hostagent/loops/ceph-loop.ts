@@ -3,7 +3,7 @@ import { keyOf } from '../../api/resource.ts';
 import { isCephReady, usesManagedCeph } from '../../api/storage/ceph.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';
 import { createKeeperAgent } from '../ceph/keeper-agent.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -25,7 +25,7 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
   );
   for (const key of both) queue.add(key);
   const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown): KeyStream =>
-    relatedKeys(informer, (change) => (differsIn(what)(change) ? both : []));
+    relatedKeys(informer, (change) => (createChangePredicate(what)(change) ? both : []));
   const keys = mergeKeys(
     on(cephClusters, ({ spec, status: { conditions: _said, report: _seen, ...orders } = {} }) => [
       spec,
@@ -37,7 +37,7 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
 }
 
 /** Emits the keys of the pools that may be waiting for Ceph, when it becomes ready. */
-export function followCeph({ cephClusters, pools }: AgentInformers): KeyStream {
+export function requeuePoolsOnCephReady({ cephClusters, pools }: AgentInformers): KeyStream {
   return relatedKeys(cephClusters, ({ before, after }) =>
     isCephReady(after) && !isCephReady(before) ? pools.list().filter(usesManagedCeph).map(keyOf) : [],
   );

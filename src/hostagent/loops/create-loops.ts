@@ -8,16 +8,16 @@ import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { followNics, followReferences } from '../follow-references.ts';
-import { followRelations, type AgentInformers } from '../informers.ts';
+import { watchNicNetworks, watchInstanceReferences } from '../watch-instance-references.ts';
+import { buildRelatedKeyStreams, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/disk/create-instance-disks.ts';
-import { endDiskUsers } from '../instance/disk/end-disk-users.ts';
+import { killInstancesUsingDisk } from '../instance/disk/kill-instances-using-disk.ts';
 import { ownerOfVolume, parseInstanceHostName } from '../instance/names.ts';
 import { createLeaseLoop } from '../lease/lease-agent.ts';
 import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
 import type { Jobs } from '../jobs.ts';
-import { concernsPartOf } from '../member-part-agent.ts';
+import { changeAffectsMember } from '../member-part-agent.ts';
 import { followPolicies } from '../network/follow-policies.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createStandbyBases } from '../standby/standby-bases.ts';
@@ -26,11 +26,11 @@ import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
 import { createBgpLoop } from './bgp-loop.ts';
-import { createCephLoop, followCeph } from './ceph-loop.ts';
-import { createDirectoryLoop } from './directory-loop.ts';
-import { createGrantLoop } from './grant-loop.ts';
+import { createCephLoop, requeuePoolsOnCephReady } from './ceph-loop.ts';
+import { createDnsNamesLoop } from './directory-loop.ts';
+import { createHostPathGrantLoop } from './grant-loop.ts';
 import { createImageLoop } from './image-loop.ts';
-import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
+import { enqueueInstance, enqueueUncachedInstances, createInstanceLoop } from './instance-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 import { createNetworkLoop } from './network-loop.ts';
 import { createOvnLoop } from './ovn-loop.ts';
@@ -42,7 +42,7 @@ import { createTunnelLoop } from './tunnel-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
-import { createWireGuardLoop, isOtherEncryption } from './wireguard-loop.ts';
+import { createWireGuardLoop, hasEncryptionChanged } from './wireguard-loop.ts';
 import { createZoneLoop } from './zone-loop.ts';
 
 /** Creates a queue for each kind of resource on this host, with the key stream that feeds it. */
@@ -73,11 +73,11 @@ export function createLoops(
     store: host.imageStore,
     jobs,
     onEnd: (volume) => {
-      addInstance(instanceQueue, ownerOfVolume(volume));
+      enqueueInstance(instanceQueue, ownerOfVolume(volume));
     },
     onTrouble: (pool) => poolQueue.add(pool),
     endUsers: (path, signal) =>
-      endDiskUsers({ ...given, ...informers, driver: host.instances }, path, signal),
+      killInstancesUsingDisk({ ...given, ...informers, driver: host.instances }, path, signal),
   });
   const ofTrash = createTrashLoops(given, informers, disks, {
     member: () => memberQueue.add(memberName),
@@ -112,7 +112,7 @@ export function createLoops(
     onSevered(volume) {
       const owner = ownerOfVolume(volume);
       if (parseInstanceHostName(owner) === undefined) ofVolumes.queue.add(keyOfVolumeId(volume));
-      else addInstance(instanceQueue, owner);
+      else enqueueInstance(instanceQueue, owner);
     },
     onVolumes(pool, all) {
       const names = all.filter((name) => !trash.has(name, pool));
@@ -120,12 +120,12 @@ export function createLoops(
       for (const id of names.filter(isVolumeId))
         if (informers.volumes.get(keyOfVolumeId(id)) === undefined) ofVolumes.queue.add(keyOfVolumeId(id));
       const owners = new Set(names.map(ownerOfVolume));
-      addUnknown(instanceQueue, informers.instances, [...owners]);
+      enqueueUncachedInstances(instanceQueue, informers.instances, [...owners]);
       // A shared pool passes only orphans, and one may have the name of an instance that is placed here.
       if (!isSharedDriver(informers.pools.get(pool)?.spec.driver ?? 'dir')) return;
       for (const owner of owners) {
         strays.suspect(owner);
-        addInstance(instanceQueue, owner);
+        enqueueInstance(instanceQueue, owner);
       }
     },
   });
@@ -157,11 +157,11 @@ export function createLoops(
   const tunnels = createTunnelLoop(deps, informers, (name): void => ofNetworks.queue.add(name));
   const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent, { ...wireGuard, ...tunnels });
 
-  const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
+  const { instanceKeys, networkKeys, memberKeys, volumeKeys } = buildRelatedKeyStreams(informers, deps);
   return {
     instances: {
       ...ofInstances,
-      keys: mergeKeys(ofInstances.keys, instanceKeys, followReferences(informers, deps)),
+      keys: mergeKeys(ofInstances.keys, instanceKeys, watchInstanceReferences(informers, deps)),
     },
     health: ofInstances.health,
     leases: createLeaseLoop({
@@ -170,7 +170,7 @@ export function createLoops(
       driver: host.instances,
       guard: host.guard,
       records: ofInstances.records,
-      wake: (hostName) => addInstance(instanceQueue, hostName),
+      wake: (hostName) => enqueueInstance(instanceQueue, hostName),
     }),
     standbys: createStandbyLoop(deps, informers, disks, ofInstances.records, standbyRecords),
     images: createImageLoop(deps, informers, { ...ofInstances, disks }, importJobs),
@@ -183,26 +183,26 @@ export function createLoops(
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,
-      keys: mergeKeys(ownKeys(informers.pools, concernsPartOf(memberName)), followCeph(informers)),
+      keys: mergeKeys(ownKeys(informers.pools, changeAffectsMember(memberName)), requeuePoolsOnCephReady(informers)),
       records: poolRecords,
     },
     networks: {
       ...ofNetworks,
       keys: mergeKeys(
         networkKeys,
-        relatedKeys(informers.clusters, (change) => (isOtherEncryption(change) ? listTunnelled() : [])),
-        followNics(informers, deps),
+        relatedKeys(informers.clusters, (change) => (hasEncryptionChanged(change) ? listTunnelled() : [])),
+        watchNicNetworks(informers, deps),
         followPolicies(informers, host.networks.bridge, clock),
       ),
     },
     ovn: createOvnLoop(deps, informers, ofNetworks),
     ceph: createCephLoop(deps, informers),
-    directories: createDirectoryLoop(deps, informers),
+    directories: createDnsNamesLoop(deps, informers),
     bgp,
     wireGuard,
     tunnels,
     zones: createZoneLoop(deps, informers),
-    grants: createGrantLoop(deps, informers),
+    grants: createHostPathGrantLoop(deps, informers),
     stopOrders: createStopOrderLoop(deps, informers),
     update: createUpdateLoop(deps, informers),
     members: { queue: memberQueue, keys: memberKeys },

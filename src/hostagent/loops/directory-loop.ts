@@ -1,17 +1,17 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { isJoinedBridge, addressesOfPort } from '../../api/network/network.ts';
+import { isOverlayBridge, addressesOfPort } from '../../api/network/network.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { keyOf } from '../../api/resource.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { bothSides } from '../../runtime/what-changed.ts';
+import { oldAndNewObjects } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
-import type { Directory } from '../network/driver.ts';
+import type { DnsNamesAndRoutes } from '../network/driver.ts';
 import { queueOf } from './loop.ts';
 
 const quietMs = 50;
@@ -21,14 +21,14 @@ const resyncMs = 60_000;
  * Keeps the DNS names of a network current. This is separate from the network's reconcile, so that a change on another
  * member costs only one file write and no command.
  */
-export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: AgentInformers) {
+export function createDnsNamesLoop(deps: HostAgentDeps, { networks, ports }: AgentInformers) {
   const { clock, host, memberName } = deps;
   // Names must not be removed only because the cache is still empty.
   const cache = { isFilled: false };
   void ports.synced.then(() => (cache.isFilled = true));
   const queue = queueOf(deps, 'network directories', 1, async (name, signal) => {
     const network = networks.get(name);
-    if (network === undefined || !isJoinedBridge(network) || !isCreatedOn(network, memberName))
+    if (network === undefined || !isOverlayBridge(network) || !isCreatedOnMember(network, memberName))
       return undefined;
     if (mayTearDown(network)) return undefined;
     if (!cache.isFilled) return { recheckMs: 1_000 };
@@ -41,14 +41,14 @@ export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: Ag
   const listServing = ({ spec }: NetworkPort): readonly string[] =>
     networks
       .list()
-      .filter(isJoinedBridge)
+      .filter(isOverlayBridge)
       .filter(
         ({ metadata, status }) => metadata.name === spec.network || status?.peers?.includes(spec.network),
       )
       .map(keyOf);
   const keys = mergeKeys(
     ownKeys(networks),
-    relatedKeys(ports, (change) => bothSides(change).flatMap(listServing), { quietMs, clock }),
+    relatedKeys(ports, (change) => oldAndNewObjects(change).flatMap(listServing), { quietMs, clock }),
   );
   return { queue, keys };
 }
@@ -62,7 +62,7 @@ function buildDirectory(
   peers: readonly Network[],
   ports: readonly NetworkPort[],
   memberName: string,
-): Directory {
+): DnsNamesAndRoutes {
   const domains = new Map(
     [network, ...peers].flatMap((one) => {
       const { domain, mode } = networkSettings(one).dns;

@@ -2,8 +2,8 @@ import { basename, dirname } from 'node:path';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { listSome } from '../../base/list-some.ts';
-import { type DriftOwner, keptStateOf } from '../drift/kept-state.ts';
+import { formatTruncatedList } from '../../base/format-truncated-list.ts';
+import { type DriftOwner, enforcedHostStateOf } from '../drift/enforced-host-state.ts';
 import { repairDrift } from '../drift/repair-drift.ts';
 import type { WantedTable } from '../drift/table-listing.ts';
 import { type Service, watchServices } from '../exec/service.ts';
@@ -14,7 +14,7 @@ import { networkInterfaceName } from '../network/names.ts';
 import { readMounts } from '../../base/read-mounts.ts';
 import { isVolumeId, keyOfVolumeId } from '../volume/volume-id.ts';
 import type { createLoops } from './create-loops.ts';
-import { addInstance } from './instance-loop.ts';
+import { enqueueInstance } from './instance-loop.ts';
 
 type Loops = ReturnType<typeof createLoops>;
 
@@ -42,7 +42,7 @@ export async function runDriftLoop(
 
   function wake({ kind, name }: DriftOwner): void {
     if (kind === 'Network') loops.networks.queue.add(name);
-    if (kind === 'Instance') addInstance(loops.instances.queue, name);
+    if (kind === 'Instance') enqueueInstance(loops.instances.queue, name);
     // The switch's end of a NIC belongs to its network.
     for (const network of informers.networks.list().filter(isOvn)) loops.networks.queue.add(keyOf(network));
     if (kind !== 'Member') return;
@@ -69,7 +69,7 @@ export async function runDriftLoop(
             `has restored ${what}, which another program had changed; traffic was not filtered until then`,
           )
         : record(owner, 'RepairFailed', `cannot restore ${what}; traffic is not filtered`);
-    say(member, `the nftables rules in ${listSome(tables.map(({ name }) => name))}`);
+    say(member, `the nftables rules in ${formatTruncatedList(tables.map(({ name }) => name))}`);
     for (const owner of listTableOwners(deps, informers, tables)) {
       say(owner, 'its nftables rules');
       if (outcome === 'failed') wake(owner);
@@ -84,8 +84,8 @@ export async function runDriftLoop(
       onTables,
       onMissing: wake,
       onRepaired: (owner, what) =>
-        record(owner, 'Repaired', `has restored what was changed on its host: ${listSome(what)}`),
-      onFailed: (owner, what) => record(owner, 'RepairFailed', `cannot restore ${listSome(what)}`),
+        record(owner, 'Repaired', `has restored what was changed on its host: ${formatTruncatedList(what)}`),
+      onFailed: (owner, what) => record(owner, 'RepairFailed', `cannot restore ${formatTruncatedList(what)}`),
       onMounts: createUnmountWatch(deps, loops),
     },
     signal,
@@ -108,7 +108,7 @@ function listTableOwners(
   { networks }: AgentInformers,
   tables: readonly WantedTable[],
 ): readonly DriftOwner[] {
-  const state = keptStateOf(host.commands);
+  const state = enforcedHostStateOf(host.commands);
   const links = new Set(tables.flatMap((table) => table.links));
   const bridges = new Set(
     tables.map(({ name }) => name.slice(name.indexOf('.') + 1).replace(/_policy$/, '')),
@@ -141,7 +141,7 @@ function createUnmountWatch({ clock, host }: HostAgentDeps, loops: Loops): () =>
     for (const path of known.difference(present)) {
       if (dirname(path) === host.places.pools) loops.pools.queue.add(basename(path));
       else if (isVolumeId(basename(path))) loops.volumes.queue.add(keyOfVolumeId(basename(path)));
-      else addInstance(loops.instances.queue, ownerOfVolume(basename(path)));
+      else enqueueInstance(loops.instances.queue, ownerOfVolume(basename(path)));
     }
     known = present;
   }

@@ -8,7 +8,7 @@ import { ownKeys } from '../../runtime/key-stream.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
 import { publishSnapshot } from '../image/publish-snapshot.ts';
-import type { KeptTemplates } from '../image/template/kept-templates.ts';
+import type { ImageTemplateStore } from '../image/template/image-template-store.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
@@ -23,7 +23,7 @@ export function createImageLoop(
   ofInstances: {
     readonly disks: InstanceDisks;
     readonly records: InstanceRecords;
-    readonly templates: KeptTemplates;
+    readonly templates: ImageTemplateStore;
   },
   importJobs: Jobs,
 ) {

@@ -11,8 +11,8 @@ import { createNicDriver } from '../device/nic-driver.ts';
 import { createNodeDriver } from '../device/node.ts';
 import { createProxyDriver } from '../device/proxy.ts';
 import { createTpmDriver } from '../device/tpm.ts';
-import { keptStateOf } from '../drift/kept-state.ts';
-import { createKeptTemplates } from '../image/template/kept-templates.ts';
+import { enforcedHostStateOf } from '../drift/enforced-host-state.ts';
+import { createImageTemplateStore } from '../image/template/image-template-store.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createInstanceAgent } from '../instance/instance-agent.ts';
@@ -21,7 +21,7 @@ import { instanceHostName, parseInstanceHostName } from '../instance/names.ts';
 import { createBootOrder, listBootEntries } from '../instance/start/boot-order.ts';
 import { createFailoverCheck } from '../instance/start/failover-check.ts';
 import { createRestartPolicy } from '../instance/start/restart-policy.ts';
-import { OwnReports } from '../instance/status/own-reports.ts';
+import { OwnStatusWriteFilter } from '../instance/status/own-status-write-filter.ts';
 import { createReadyProbes } from '../instance/status/ready-probes.ts';
 import { createStrayList } from '../instance/strays/stray-list.ts';
 import { createPolicyReconciler } from '../network/policy-reconciler.ts';
@@ -30,7 +30,7 @@ import { createHealthLoop } from './health-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { readHostBoot } from '../shutdown/host-boot.ts';
-import { Drains } from '../instance/drain/drains.ts';
+import { ConnectionDrainer } from '../instance/drain/drains.ts';
 import { LivenessProbes } from '../instance/liveness/liveness-probes.ts';
 
 export function createInstanceLoop(
@@ -41,7 +41,7 @@ export function createInstanceLoop(
 ) {
   const { clock, host, logger, memberName } = deps;
   const records = createInstanceRecords(host.places.records, logger);
-  const templates = createKeptTemplates(host.imageStore, host.places.records);
+  const templates = createImageTemplateStore(host.imageStore, host.places.records);
   const told = informers.members.get(memberName)?.status?.strays ?? [];
   const strays = createStrayList(
     told.map((stray) => [instanceHostName(stray.namespace, stray.name), stray] as const),
@@ -53,7 +53,7 @@ export function createInstanceLoop(
     () => informers.clusters.get(clusterName),
   );
   const health = createHealthLoop(deps, informers, (key): void => queue.add(key));
-  const ownReports = new OwnReports();
+  const ownReports = new OwnStatusWriteFilter();
   const reconcile = createInstanceAgent({
     ...deps,
     informers,
@@ -66,7 +66,7 @@ export function createInstanceLoop(
     volumeCopies,
     driver: host.instances,
     cephConfigFile: configFileOf(host.places.ceph),
-    kept: host.hasKernel && keptStateOf(host.commands),
+    kept: host.hasKernel && enforcedHostStateOf(host.commands),
     portsDirectory: host.places.ports,
     containersDirectory: host.places.instances,
     cgroupVersion: host.cgroupVersion,
@@ -82,11 +82,11 @@ export function createInstanceLoop(
       tpm: createTpmDriver(host.commands),
     },
     bootOrder: createBootOrder(clock, listBootEntries(informers)),
-    drains: new Drains({ ...deps, ...informers, driver: host.instances }),
-    liveness: new LivenessProbes(clock, host.instances, (hostName) => addInstance(queue, hostName)),
-    readyProbes: createReadyProbes(clock, host.instances, (hostName) => addInstance(queue, hostName)),
+    drains: new ConnectionDrainer({ ...deps, ...informers, driver: host.instances }),
+    liveness: new LivenessProbes(clock, host.instances, (hostName) => enqueueInstance(queue, hostName)),
+    readyProbes: createReadyProbes(clock, host.instances, (hostName) => enqueueInstance(queue, hostName)),
     wake: (hostName) => {
-      addInstance(queue, hostName);
+      enqueueInstance(queue, hostName);
     },
   });
   const reconcileAndNote: Reconcile = async (key, signal) => {
@@ -99,13 +99,13 @@ export function createInstanceLoop(
   return { health, queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 
-export function addInstance(queue: WorkQueue, hostName: string): void {
+export function enqueueInstance(queue: WorkQueue, hostName: string): void {
   const name = parseInstanceHostName(hostName);
   if (name !== undefined) queue.add(formatKey(name));
 }
 
 /** Queues and returns the instance names that are not in the cache. Cached instances are reconciled anyway. */
-export function addUnknown(
+export function enqueueUncachedInstances(
   queue: WorkQueue,
   known: Informer<Instance>,
   hostNames: readonly string[],
@@ -114,6 +114,6 @@ export function addUnknown(
     const name = parseInstanceHostName(hostName);
     return name !== undefined && known.get(formatKey(name)) === undefined;
   });
-  for (const hostName of unknown) addInstance(queue, hostName);
+  for (const hostName of unknown) enqueueInstance(queue, hostName);
   return unknown;
 }

@@ -1,16 +1,16 @@
 import { createWorkQueue, type WorkQueue } from '../../runtime/work-queue.ts';
 import type { Reconcile } from '../agent-tools.ts';
 import type { InputSources } from '../instance/inputs/input-sources.ts';
-import type { Arrivals } from '../move/arrivals.ts';
+import type { IncomingMoveJobs } from '../move/arrivals.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { Trash } from '../trash/trash.ts';
 
 export type LoopDeps = HostAgentDeps & {
-  readonly arrivals: Arrivals;
+  readonly arrivals: IncomingMoveJobs;
   readonly trash: Trash;
   readonly inputSources: InputSources;
   /** The jobs that fetch standby copies. They have their own queue, so that no move waits behind them. */
-  readonly fetches: Arrivals;
+  readonly fetches: IncomingMoveJobs;
 };
 
 const longestPassMs = 20 * 60_000; // long enough to fetch a large image

@@ -2,15 +2,15 @@ import { join } from 'node:path';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import { clusterName } from '../../api/names.ts';
 import { isOvn } from '../../api/network/ovn.ts';
-import { awaitsMember } from '../../api/policy/draining.ts';
+import { awaitsDrainAckFrom } from '../../api/policy/draining.ts';
 import { networkForwards } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { listSome } from '../../base/list-some.ts';
+import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';
-import { keptStateOf } from '../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../drift/enforced-host-state.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -19,7 +19,7 @@ import type { StrayList } from '../instance/strays/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
 import { createPolicyReconciler, type ReconcilePolicies } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
-import { sendEntry } from '../report-entry.ts';
+import { sendStatusEntryToLeader } from '../report-member-status-entry.ts';
 import { queueOf } from './loop.ts';
 import type { TunnelReport } from './tunnel-loop.ts';
 import type { WireGuardLoop } from './wireguard-loop.ts';
@@ -67,14 +67,14 @@ export function createNetworkLoop(
       const firewall =
         stored.spec.type === 'bridge' ? await host.findObstacles?.(isOpen ? local : spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);
-      const missing = await keptStateOf(host.commands).recheck({ kind: 'Network', name: spec.name }, signal);
+      const missing = await enforcedHostStateOf(host.commands).recheck({ kind: 'Network', name: spec.name }, signal);
       return {
         ...(firewall === undefined ? {} : { firewall }),
         ...(bgpPeers && { bgpPeers }),
         ...(probing && { probing }),
         ...(probeAddress !== undefined && { probeAddress }),
         ...(unreachable && { unreachable }),
-        ...(missing.length > 0 && { message: `cannot restore ${listSome(missing.map(({ what }) => what))}` }),
+        ...(missing.length > 0 && { message: `cannot restore ${formatTruncatedList(missing.map(({ what }) => what))}` }),
       };
     },
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
@@ -90,7 +90,7 @@ function withAcknowledgements(
 ): ReconcilePolicies {
   const { clusterApi, logger, memberName } = tools;
   const acknowledge = async (forward: NetworkForward, signal: AbortSignal): Promise<void> => {
-    const isTaken = await sendEntry(tools, networkForwards, forward, forward.status?.revision, signal);
+    const isTaken = await sendStatusEntryToLeader(tools, networkForwards, forward, forward.status?.revision, signal);
     if (isTaken === undefined) await acknowledgeForward(clusterApi, forward, [memberName], signal);
   };
   return async (network, signal) => {
@@ -98,7 +98,7 @@ function withAcknowledgements(
     const pending = forwards
       .list()
       .filter(
-        (forward) => forward.spec.network === network.metadata.name && awaitsMember(forward, memberName),
+        (forward) => forward.spec.network === network.metadata.name && awaitsDrainAckFrom(forward, memberName),
       );
     await reconcile(network, signal);
     if (isOvn(network)) return;

@@ -2,7 +2,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createOvnAgent } from '../ovn/ovn-agent.ts';
@@ -36,7 +36,7 @@ export function createOvnLoop(
   const queue = queueOf(deps, 'ovn', 1, reconcile ?? (() => Promise.resolve(undefined)));
   queue.add(key);
   const on = <T extends KubernetesObject>(informer: Informer<T>, what: (object: T) => unknown) =>
-    relatedKeys(informer, (change) => (differsIn(what)(change) ? [key] : []));
+    relatedKeys(informer, (change) => (createChangePredicate(what)(change) ? [key] : []));
   const keys = mergeKeys(
     on(clusters, ({ spec, status }) => [spec?.ovn, status?.ovn]),
     on(members, ({ spec, status }) => [spec.address, spec.ovn, spec.roles, status?.ovn?.certificate]),

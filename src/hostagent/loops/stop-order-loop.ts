@@ -1,5 +1,5 @@
-import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { debouncedKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -22,8 +22,8 @@ export function createStopOrderLoop(
   queue.add(key);
   const window = { quietMs, clock: deps.clock };
   const keys = mergeKeys(
-    burstKeys(instances, isOtherSpec, () => [key], window),
-    burstKeys(profiles, isOtherSpec, () => [key], window),
+    debouncedKeys(instances, hasSpecChanged, () => [key], window),
+    debouncedKeys(profiles, hasSpecChanged, () => [key], window),
   );
   return { queue, keys };
 }

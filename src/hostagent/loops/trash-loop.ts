@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isTrue } from '../../api/conditions.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { listDiscards, straysOf } from '../../api/healing/strays.ts';
+import { listStrayIdsToDiscard, straysOf } from '../../api/healing/strays.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
@@ -16,7 +16,7 @@ import { createRecordStore } from '../record-store.ts';
 import { measureShortage } from '../storage/shortage.ts';
 import { StrayItems, type StrayRecord } from '../trash/stray-items.ts';
 import { reconcileItem } from '../trash/trash-agent.ts';
-import { TrashSpace } from '../trash/trash-space.ts';
+import { TrashSpaceReclaimer } from '../trash/trash-space-reclaimer.ts';
 import { Trash } from '../trash/trash.ts';
 import { queueOf } from './loop.ts';
 
@@ -43,7 +43,7 @@ export function createTrashLoops(
   };
   const strayItems = new StrayItems({ ...deps, ...informers, disks, records, onChange });
   const trash = new Trash({ ...deps, ...informers, disks, strayItems });
-  const space = new TrashSpace({ ...deps, disks, listItems });
+  const space = new TrashSpaceReclaimer({ ...deps, disks, listItems });
 
   const itemQueue: WorkQueue = queueOf(deps, 'trash', 2, async (key, signal) => {
     const stored = items.get(key);
@@ -91,7 +91,7 @@ export function createTrashLoops(
       item && isStrayItem(item) ? [item.spec.disk] : [],
     ),
     relatedKeys(members, ({ after }) =>
-      listDiscards(after).filter((id) => straysOf(after ?? {}).some((one) => one.id === id)),
+      listStrayIdsToDiscard(after).filter((id) => straysOf(after ?? {}).some((one) => one.id === id)),
     ),
     relatedKeys(informers.instances, ({ before, after }) =>
       before === undefined && after ? [nameDiskOf(after)] : [],

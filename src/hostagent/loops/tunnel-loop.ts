@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { clusterName } from '../../api/names.ts';
 import { hasTunnels } from '../../api/network/network.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { linkLocalAddress } from '../../base/net/eui64.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { differsIn } from '../../runtime/what-changed.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
@@ -24,7 +24,7 @@ export interface TunnelReport {
 const healthyMs = 30_000;
 const brokenMs = 3_000;
 
-const isOtherMesh = differsIn(({ metadata, status }: Network) => [
+const isOtherMesh = createChangePredicate(({ metadata, status }: Network) => [
   metadata.generation,
   status?.members?.map(({ name, probeAddress, state }) => [name, probeAddress, state]),
 ]);
@@ -42,7 +42,7 @@ export function createTunnelLoop(
     const spec = buildNetworkSpec(network, memberName, clusters.get(clusterName));
     const link = isOvn(network) ? { interface: probeBridge, mtu: spec.mtu + geneveOptionBytes } : spec;
     const peers = listTargets(network).filter(
-      ({ name }) => name !== memberName && isCreatedOn(network, name),
+      ({ name }) => name !== memberName && isCreatedOnMember(network, name),
     );
     const results = await Promise.all(
       peers.map(async ({ name, address }) => ({
@@ -65,7 +65,7 @@ export function createTunnelLoop(
       host.hasKernel !== true ||
       network === undefined ||
       !listTargets(network).some((one) => one.name === memberName) ||
-      !isCreatedOn(network, memberName) ||
+      !isCreatedOnMember(network, memberName) ||
       mayTearDown(network)
     ) {
       reports.delete(name);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createRecordStore } from '../record-store.ts';
 import { findRebootReason } from '../update/find-reboot-reason.ts';
@@ -17,5 +17,5 @@ export function createUpdateLoop(deps: LoopDeps, { members }: AgentInformers) {
     records: createRecordStore(join(places.records, 'updates')),
     system: createHostSystem(commands),
   });
-  return { queue: queueOf(deps, 'update', 1, reconcile), keys: ownKeys(members, isOtherSpec) };
+  return { queue: queueOf(deps, 'update', 1, reconcile), keys: ownKeys(members, hasSpecChanged) };
 }

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { allowsPrivileged } from '../../api/instance/host-access.ts';
 import { clusterName } from '../../api/names.ts';
-import { listDiscards } from '../../api/healing/strays.ts';
+import { listStrayIdsToDiscard } from '../../api/healing/strays.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../record-store.ts';
-import type { Orphan } from '../volume/settle-orphan.ts';
+import type { Orphan } from '../volume/reconcile-orphaned-volume.ts';
 import { StrayVolumes } from '../volume/stray-volumes.ts';
 import { createVolumeAgent } from '../volume/volume-agent.ts';
 import { VolumeCopies } from '../volume/volume-copies.ts';
@@ -28,7 +28,7 @@ export function createVolumeLoop(
     ...shared,
     strays,
     listOrphans,
-    isDiscarded: (id) => listDiscards(members.get(memberName)).includes(id),
+    isDiscarded: (id) => listStrayIdsToDiscard(members.get(memberName)).includes(id),
     async isMounted(pool, id, signal) {
       const path = await disks.find(pool, id, signal);
       return path !== undefined && (await listVolumeUsers(host.instances, path, signal)).length > 0;

@@ -5,7 +5,7 @@ import { clusterName } from '../../api/names.ts';
 import { findWireGuardPort } from '../../api/network/encryption.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { differsIn, isOtherSpec } from '../../runtime/what-changed.ts';
+import { createChangePredicate, hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import { commitStatus } from '../agent-tools.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -25,11 +25,11 @@ const recheckMs = 5_000;
 // Only some passes look for unencrypted tunnels, because listing the interfaces of thousands of instances is slow.
 const sweepingPasses = 20;
 
-export const isOtherEncryption = differsIn((cluster: Cluster) => [
+export const hasEncryptionChanged = createChangePredicate((cluster: Cluster) => [
   findWireGuardPort(cluster),
   cluster.status?.wireGuardPeers,
 ]);
-const isOtherMtu = differsIn(({ spec, status }: Network) => [
+const isOtherMtu = createChangePredicate(({ spec, status }: Network) => [
   spec.bridge,
   status?.wireGuardPort,
   status?.nodes,
@@ -72,9 +72,9 @@ export function createWireGuardLoop(
   });
   queue.add(memberName);
   const keys = mergeKeys(
-    relatedKeys(clusters, (change) => (isOtherEncryption(change) ? [memberName] : [])),
+    relatedKeys(clusters, (change) => (hasEncryptionChanged(change) ? [memberName] : [])),
     relatedKeys(networks, (change) => (isOtherMtu(change) ? [memberName] : [])),
-    relatedKeys(members, (change) => (isOtherSpec(change) ? [memberName] : [])),
+    relatedKeys(members, (change) => (hasSpecChanged(change) ? [memberName] : [])),
   );
   return { queue, keys, findProblem: () => problem };
 }

@@ -6,12 +6,12 @@ import { networkZones as resource } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { buildZoneContent, zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { keyOf } from '../../api/resource.ts';
-import { followZoneContent } from '../../runtime/follow-zone-content.ts';
-import { burstKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
-import { isOtherSpec } from '../../runtime/what-changed.ts';
+import { changedDnsZoneKeys } from '../../runtime/changed-dns-zone-keys.ts';
+import { debouncedKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
-import { concernsPartOf, createMemberPartAgent } from '../member-part-agent.ts';
+import { changeAffectsMember, createMemberPartAgent } from '../member-part-agent.ts';
 import { createRecordStore } from '../record-store.ts';
 import { buildPeersConfig, buildZoneFile } from '../zone/knot-config.ts';
 import { queueOf } from './loop.ts';
@@ -53,9 +53,9 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
   });
   const listKeys = () => zones.list().map(keyOf);
   const keys = mergeKeys(
-    ownKeys(zones, concernsPartOf(memberName)),
-    followZoneContent(zones, ports, clock),
-    burstKeys(clusters, isOtherSpec, listKeys, { quietMs, clock }),
+    ownKeys(zones, changeAffectsMember(memberName)),
+    changedDnsZoneKeys(zones, ports, clock),
+    debouncedKeys(clusters, hasSpecChanged, listKeys, { quietMs, clock }),
   );
   return { queue: queueOf(deps, 'zones', 1, reconcile), records, keys };
 }

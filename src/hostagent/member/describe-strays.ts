@@ -1,6 +1,6 @@
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
-import { straysCondition, straysNotReported, type Stray } from '../../api/healing/strays.ts';
+import { straysCondition, straysNotReportedCondition, type Stray } from '../../api/healing/strays.ts';
 import { formatKey, type ObjectName } from '../../api/resource.ts';
 
 export const maxStrays = 100;
@@ -32,7 +32,7 @@ export function describeStrays(
 ): ConditionText | undefined {
   const before = findCondition(status, straysCondition);
   // Placement waits for this condition, so it is set only when the status lists all strays.
-  if (before?.status === 'Unknown' && !isComplete) return straysNotReported;
+  if (before?.status === 'Unknown' && !isComplete) return straysNotReportedCondition;
   if (strays.length === 0) {
     const message = 'The cluster knows every instance and volume of this host';
     return before && { status: 'False', reason: 'NoStrays', message };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import { simulatedCondition } from '../../api/cluster/simulated.ts';
-import { reportLevels } from '../../api/cluster/upgrade-hold.ts';
+import { buildFeatureLevelsStatus } from '../../api/cluster/upgrade-hold.ts';
 import { isWitness } from '../../api/cluster/witness.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -56,7 +56,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
       ...draft.status,
       ...(await readFacts(signal)),
       version,
-      featureLevels: reportLevels(
+      featureLevels: buildFeatureLevelsStatus(
         featureLevels,
         stored.status?.featureLevels,
         deps.readCluster(),
@@ -82,7 +82,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
 }
 
 /** Ignores changes of `instanceCount`, which the controllers write after each launch. */
-export function concernsHost({ before, after }: InformerChange<Member>): boolean {
+export function changeAffectsHost({ before, after }: InformerChange<Member>): boolean {
   const uncounted = (member: Member | undefined) =>
     member && [
       { ...member.metadata, resourceVersion: '' },

@@ -22,7 +22,7 @@ export function isInWitnessMode(informers: AgentInformers, memberName: string): 
 }
 
 /** Emits the keys of all these objects when this member gains or loses the role. */
-export function onWitnessRole(
+export function requeueOnWitnessChange(
   { members }: Pick<AgentInformers, 'members'>,
   objects: Informer<KubernetesObject>,
 ): KeyStream {

@@ -39,7 +39,7 @@ const timeoutMs = 60_000;
 const headwayMs = 5 * 60_000;
 
 /** The copy jobs for instances that are moving to this host, by key. */
-export class Arrivals {
+export class IncomingMoveJobs {
   readonly #clock: Clock;
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
   readonly #jobs: Jobs;

@@ -1,46 +1,46 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isSetBackSince } from '../../api/healing/run-lease.ts';
+import { isHealedFromStandbySince } from '../../api/healing/run-lease.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
-import { findKeptPool, joinsDisks, listIncomingVolumes, type Move } from '../../api/placement/move.ts';
+import { findUnchangedSharedPool, liveMoveSharesDisks, listIncomingVolumes, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import { rootSizeOf, spaceOf } from '../instance/disk/root-size.ts';
+import { rootSizeOf, requiredVmSpaceOf } from '../instance/disk/root-size.ts';
 import {
-  rememberObject,
+  toRecordedInstance,
   type DiskRecord,
   type FoundRecord,
   type InstanceRecord,
-  type JoinedDisks,
+  type LiveMigratedDisks,
 } from '../instance/instance-records.ts';
-import type { Uses, Watches } from '../instance/instance-tools.ts';
+import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 import { resolveInstance, type InstanceParts } from '../instance/spec/resolve-instance.ts';
-import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
+import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
 import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, tagReceiver } from '../transfer/volume-transfer.ts';
+import { endTransfer, receiverTagOf } from '../transfer/volume-transfer.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
-import type { CopyPass, Arrivals } from './arrivals.ts';
-import { withJoinedVolumes } from './joined-disks.ts';
+import type { CopyPass, IncomingMoveJobs } from './arrivals.ts';
+import { withLiveMigratedVolumes } from './joined-disks.ts';
 import { readMoveOffer } from './read-move-offer.ts';
-import { dropEarlierMachine, receiveLive, requireInputs, type ReceiveLiveDeps } from './receive-live.ts';
-import { repeatWhileShrinking } from './repeat-passes.ts';
-import { claimSpare, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
+import { deleteVmOfEarlierAttempt, receiveLive, requireSecretsAndConfigMaps, type ReceiveLiveDeps } from './receive-live.ts';
+import { repeatPrecopyPasses } from './repeat-passes.ts';
+import { recordSpareDiskClaim, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
-export type ArriveDeps = ReceiveLiveDeps &
+export type IncomingMoveDeps = ReceiveLiveDeps &
   RemoveCopyDeps &
-  WorldDeps &
-  Uses<'events' | 'wake'> &
-  Watches<'instances'> & {
-    readonly arrivals: Arrivals;
+  ReferenceLookupDeps &
+  PickTools<'events' | 'wake'> &
+  PickInformers<'instances'> & {
+    readonly arrivals: IncomingMoveJobs;
     readonly openRemoteSource: OpenRemoteSource;
     readonly strays: StrayList;
     readonly volumeCopies: Pick<VolumeCopies, 'join' | 'receive'>;
@@ -58,8 +58,8 @@ interface Arriving {
 /**
  * The target's part of a move: copies the disk of an instance that is still placed on another member, and reports progress.
  */
-export async function arrive(
-  deps: ArriveDeps,
+export async function reconcileIncomingMove(
+  deps: IncomingMoveDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -84,13 +84,13 @@ export async function arrive(
 }
 
 function describePass(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   stored: Instance,
   { from = '', attempt = '', phase = 'Pending' }: Move,
 ): CopyPass {
   const hostName = hostNameOf(stored);
   const isLast = phase === 'Finishing';
-  const isShared = findKeptPool(stored) !== undefined;
+  const isShared = findUnchangedSharedPool(stored) !== undefined;
   return {
     id: `${attempt} ${phase}`,
     namespace: stored.metadata.namespace ?? '',
@@ -100,21 +100,21 @@ function describePass(
       const pass = () =>
         (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal);
       const isChanging = !isLast && stored.status?.pid !== undefined && stored.status.move?.live !== true;
-      return isChanging ? repeatWhileShrinking(deps.clock, pass) : pass();
+      return isChanging ? repeatPrecopyPasses(deps.clock, pass) : pass();
     },
     wake: () => deps.wake(hostName),
     async end() {
       // After a handover there is no need to end the transfer, because the source deletes all of its data anyway.
       if (isShared || deps.informers.instances.get(keyOf(stored)) !== undefined) return;
       using remote = deps.openRemoteSource(from, resource, stored);
-      await endTransfer(remote.source, tagReceiver(deps.memberName));
+      await endTransfer(remote.source, receiverTagOf(deps.memberName));
     },
   };
 }
 
 /** Prepares for an instance whose root disk stays in its shared pool, and is not written here before the handover. */
 async function makeWay(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   arriving: Arriving,
   report: ReportProgress,
   signal: AbortSignal,
@@ -124,7 +124,7 @@ async function makeWay(
   await ensureSpace(deps, arriving, signal);
   await deps.volumeCopies.receive({ carrier: stored, isLast, report }, signal);
   if (stored.status?.move?.live !== true) return;
-  const pool = findKeptPool(stored) ?? '';
+  const pool = findUnchangedSharedPool(stored) ?? '';
   await remember(deps, arriving, { pool, isMade: false });
   const rootfs = await deps.disks.join(pool, volumeName(arriving.hostName, uidOf(stored)), signal);
   const joined = await receiveRunning(deps, { ...arriving, rootfs }, report, signal);
@@ -134,11 +134,11 @@ async function makeWay(
 
 /** Receives the running VM. Returns the shared disks that it has joined, if any. */
 async function receiveRunning(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   { stored, hostName, from, rootfs: joinedRootfs }: Arriving & { readonly rootfs?: string },
   report: ReportProgress,
   signal: AbortSignal,
-): Promise<JoinedDisks | undefined> {
+): Promise<LiveMigratedDisks | undefined> {
   const volumes = await deps.volumeCopies.join(stored, signal);
   const parts = await requireParts(deps, stored, volumes);
   using remote = deps.openRemoteSource(from, resource, stored);
@@ -149,18 +149,18 @@ async function receiveRunning(
     signal,
   );
   const attempt = stored.status?.move?.attempt ?? '';
-  return joinsDisks(stored) ? { attempt, atMs: deps.clock.now(), rootfs, volumes } : undefined;
+  return liveMoveSharesDisks(stored) ? { attempt, atMs: deps.clock.now(), rootfs, volumes } : undefined;
 }
 
-function remember({ records }: ArriveDeps, { stored, hostName }: Arriving, disk: DiskRecord): Promise<void> {
+function remember({ records }: IncomingMoveDeps, { stored, hostName }: Arriving, disk: DiskRecord): Promise<void> {
   return records.put(
-    { uid: uidOf(stored), object: rememberObject(stored), disk, move: 'arriving' },
+    { uid: uidOf(stored), object: toRecordedInstance(stored), disk, move: 'arriving' },
     hostName,
   );
 }
 
 async function copy(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   arriving: Arriving,
   report: ReportProgress,
   signal: AbortSignal,
@@ -179,8 +179,8 @@ async function copy(
   const offer = await readMoveOffer(deps, stored, source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   await remember(deps, arriving, { pool, isMade: false });
-  if (isShared) await claimSpare(deps, stored, pool, signal);
-  await dropEarlierMachine(deps, hostName, signal);
+  if (isShared) await recordSpareDiskClaim(deps, stored, pool, signal);
+  await deleteVmOfEarlierAttempt(deps, hostName, signal);
   const isLive = stored.status?.move?.live === true;
   await disks.receive(
     pool,
@@ -188,13 +188,13 @@ async function copy(
       volume,
       source,
       offer,
-      tag: tagReceiver(memberName),
+      tag: receiverTagOf(memberName),
       isChanging: !isLast,
       keepsBase: stored.spec.standby !== undefined,
       isLeftOut: isLive,
       isLimited: parts.rootBytes !== undefined,
       sizeBytes: rootSizeOf(parts),
-      disk: spaceOf(parts),
+      disk: requiredVmSpaceOf(parts),
     },
     signal,
     report,
@@ -210,19 +210,19 @@ async function copy(
 
 /** Throws if the instance could not start here, so that this is detected before it is stopped on the source. */
 async function requireParts(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   stored: Instance,
   joined?: readonly StorageVolume[],
 ): Promise<InstanceParts> {
   const comingVolumes = joined === undefined ? listIncomingVolumes(stored.status?.move) : [];
-  const world = withJoinedVolumes(worldOf(deps, stored.metadata), joined);
+  const world = withLiveMigratedVolumes(createReferenceLookup(deps, stored.metadata), joined);
   const resolution = resolveInstance(stored, { ...world, comingVolumes });
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   if (resolution.parts.isProtectedFromStart && shouldRun(stored)) {
     throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');
   }
   // Only a running instance needs its Secrets here. One that is already waiting for a Secret loses nothing by the move.
-  if (stored.status?.pid !== undefined) await requireInputs(deps, stored);
+  if (stored.status?.pid !== undefined) await requireSecretsAndConfigMaps(deps, stored);
   return resolution.parts;
 }
 
@@ -246,7 +246,7 @@ function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
 
 /** Removes this host's earlier copies of the instance. Throws if one may be the only copy of its data. */
 async function ensureSpace(
-  deps: ArriveDeps,
+  deps: IncomingMoveDeps,
   { stored, hostName }: Arriving,
   signal: AbortSignal,
 ): Promise<void> {
@@ -268,6 +268,6 @@ function isSpare({ uid, move, isDeleted, object }: InstanceRecord, stored: Insta
   return (
     isDeleted === true ||
     move === 'arriving' ||
-    (move === 'leaving' && uid === uidOf(stored) && !isSetBackSince(stored, object.status?.epoch))
+    (move === 'leaving' && uid === uidOf(stored) && !isHealedFromStandbySince(stored, object.status?.epoch))
   );
 }

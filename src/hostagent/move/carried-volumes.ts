@@ -3,16 +3,16 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { isHandedOver, listIncomingVolumes } from '../../api/placement/move.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Uses, Watches } from '../instance/instance-tools.ts';
+import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
 import { hostNameOf } from '../instance/names.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
-import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
+import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
 /** Whether no job is changing the stopped instance's volumes, and none can start. Runs on the source of a move. */
 export async function areVolumesIdle(
-  { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
+  { disks, driver, informers }: PickTools<'disks' | 'driver'> & PickInformers<'volumes'>,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -31,7 +31,7 @@ export async function areVolumesIdle(
  * the source of a live move.
  */
 export function isSharedVolumeBusy(
-  { disks, informers }: Uses<'disks'> & Watches<'volumes'>,
+  { disks, informers }: PickTools<'disks'> & PickInformers<'volumes'>,
   stored: Instance,
 ): boolean {
   return (stored.status?.move?.sharedVolumes ?? []).some((name) => {
@@ -44,8 +44,8 @@ export function isSharedVolumeBusy(
  * On the source of a live move: throws if another instance here has just attached one of the VM's shared volumes. The target's
  * takeover of that volume would cut that instance off from it.
  */
-export async function requireSoleUser(
-  { driver, informers }: Uses<'driver'> & Watches<'volumes'>,
+export async function requireExclusiveVolumeUse(
+  { driver, informers }: PickTools<'driver'> & PickInformers<'volumes'>,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<void> {
@@ -59,7 +59,7 @@ export async function requireSoleUser(
 }
 
 /** Whether the target of a move should wait quietly for the volumes, which are handed over shortly after their instance. */
-export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
+export function awaitsVolumes(deps: ReferenceLookupDeps, stored: Instance): boolean {
   const move = stored.status?.move;
   const isOnItsWay = (name: string): boolean => {
     const volume = deps.informers.volumes.get(keyInNamespaceOf(stored, name));
@@ -67,6 +67,6 @@ export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   };
   if (!isHandedOver(move) || move?.live === true || !listIncomingVolumes(move).some(isOnItsWay)) return false;
   // The volume may have been detached and deleted instead.
-  const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
+  const resolution = resolveInstance(stored, createReferenceLookup(deps, stored.metadata));
   return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';
 }

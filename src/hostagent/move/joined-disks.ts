@@ -3,18 +3,18 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
-import type { InstanceWorld } from '../instance/spec/resolve-instance.ts';
+import type { InstanceReferenceLookup } from '../instance/spec/resolve-instance.ts';
 
 // How long the source may take to release its disks. A source that is alive does so within seconds.
 const releaseMs = 30_000;
 
-export const awaitingRelease = 'waiting until the source of its live move has released its disks';
+export const awaitingDiskReleaseMessage = 'waiting until the source of its live move has released its disks';
 
 /**
  * Whether the VM that is paused here belongs to the live move that was just handed over. A VM left from another attempt would
  * corrupt the shared disks if it ran.
  */
-export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
+export function isVmOfCurrentLiveMove({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
   return (
     move === 'arriving' &&
     isHandedOver(status?.move) &&
@@ -33,13 +33,13 @@ export function isReleaseOverdue(sinceMs: number, nowMs: number): boolean {
 }
 
 /** `volume` is the object from this member's cache. */
-export function hasArrived(volume: StorageVolume | undefined): boolean {
+export function hasVolumeArrived(volume: StorageVolume | undefined): boolean {
   const reason = findCondition(volume?.status, 'Ready')?.reason;
   return volume !== undefined && reason !== 'Moving' && reason !== 'Arrived';
 }
 
 /** Keeps only the fields that `resolveVolume` reads. `path` is the volume's path on this member. */
-export function describeJoined(
+export function toLiveMigratedVolume(
   { apiVersion, kind, metadata, spec, status }: StorageVolume,
   path: string,
 ): StorageVolume {
@@ -54,10 +54,10 @@ export function describeJoined(
 }
 
 /** Overlays the shared volumes that a live move has opened here, because the VM uses them before they are reassigned. */
-export function withJoinedVolumes(
-  world: InstanceWorld,
+export function withLiveMigratedVolumes(
+  world: InstanceReferenceLookup,
   volumes: readonly StorageVolume[] = [],
-): InstanceWorld {
+): InstanceReferenceLookup {
   return {
     ...world,
     getVolume: (name) => volumes.find(({ metadata }) => metadata.name === name) ?? world.getVolume(name),

@@ -1,7 +1,7 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { isHandedOver, joinsDisks } from '../../api/placement/move.ts';
+import { isHandedOver, liveMoveSharesDisks } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
@@ -14,14 +14,14 @@ const resumeRecheckMs = 200;
  * Runs on the source of a move after the handover, and keeps the old copy until the move ends. If the instance is being
  * deleted, the source ends the move itself: it could not tell a deleted object from a lost one later, so the deletion waits.
  */
-export async function leave(
+export async function finishMoveOnSource(
   deps: StrayDeps,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
   if (deletionTimestamp === undefined)
-    return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
+    return liveMoveSharesDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
   // Record that this member's copy may be removed before ending the move, because the removal may outlast the object.
   const result = await reconcileUnknownInstance(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))

@@ -1,43 +1,43 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import {
-  findLiveReport,
-  findLiveRequest,
-  type LiveReport,
-  type LiveRequest,
+  findLiveTransferReport,
+  findLiveTransferRequest,
+  type LiveTransferReport,
+  type LiveTransferRequest,
 } from '../../api/link/live-transfer.ts';
-import { isHeld } from '../../api/placement/evacuation.ts';
+import { mustStayStopped } from '../../api/placement/evacuation.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { keyOf } from '../../api/resource.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Uses } from '../instance/instance-tools.ts';
+import type { PickTools } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 import {
   resolveInstance,
   type InstanceParts,
-  type InstanceWorld,
+  type InstanceReferenceLookup,
 } from '../instance/spec/resolve-instance.ts';
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
-import { worldOf } from '../instance/spec/world-of.ts';
+import { createReferenceLookup } from '../instance/spec/create-reference-lookup.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { OpenLinkedSource } from '../transfer/remote-source.ts';
-import type { Arrivals } from './arrivals.ts';
-import { evaluateOffer, type Offer } from './evaluate-offer.ts';
-import { dropEarlierMachine, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
+import type { IncomingMoveJobs } from './arrivals.ts';
+import { evaluateLiveMoveOffer, type LiveMoveOffer } from './evaluate-live-move-offer.ts';
+import { deleteVmOfEarlierAttempt, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
 export type LinkedLiveDeps = CommitReportDeps &
   DetachNicsDeps &
   ReceiveLiveDeps &
-  Uses<'records' | 'wake'> & { readonly arrivals: Arrivals; readonly openLinkedSource: OpenLinkedSource };
+  PickTools<'records' | 'wake'> & { readonly arrivals: IncomingMoveJobs; readonly openLinkedSource: OpenLinkedSource };
 
-type Said = Omit<LiveReport, 'run'>;
+type Said = Omit<LiveTransferReport, 'run'>;
 
 const recheckMs = 500;
 const longestMessage = 1_000;
@@ -48,7 +48,7 @@ export async function moveLiveOverLink(
   stored: Instance,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  const request = findLiveRequest(stored);
+  const request = findLiveTransferRequest(stored);
   return (
     request && (request.step === 'Receive' ? receiveFromLink : sendToLink)(deps, stored, request, signal)
   );
@@ -62,13 +62,13 @@ export async function moveLiveOverLink(
 async function sendToLink(
   deps: LinkedLiveDeps,
   stored: Instance,
-  { step }: LiveRequest,
+  { step }: LiveTransferRequest,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { driver } = deps;
   const { hold: run = '' } = stored.spec;
   const name = hostNameOf(stored);
-  const { state } = findLiveReport(stored, run) ?? {};
+  const { state } = findLiveTransferReport(stored, run) ?? {};
   if (state === 'Ended') return undefined;
   if (step === 'End' && state === 'Offered' && (await driver.memory?.endSent(name, run, signal)) === true)
     return report(deps, stored, { state: 'Ended' }, signal);
@@ -78,15 +78,15 @@ async function sendToLink(
 async function reconcileOffer(
   deps: LinkedLiveDeps,
   stored: Instance,
-  said: Pick<Offer, 'state' | 'step'>,
+  said: Pick<LiveMoveOffer, 'state' | 'step'>,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { driver } = deps;
   const name = hostNameOf(stored);
   const observed = await driver.observe(name, signal);
   const { isFrozen = false, state } = observed ?? {};
-  const world = worldOf(deps, stored.metadata);
-  const { action, failure } = evaluateOffer({
+  const world = createReferenceLookup(deps, stored.metadata);
+  const { action, failure } = evaluateLiveMoveOffer({
     ...said,
     staysUp: state === 'Running' && !isToStop(stored, world),
     isLeftFrozen: isFrozen && driver.memory?.isLeaving(name) !== true,
@@ -98,16 +98,16 @@ async function reconcileOffer(
   return failure === undefined ? { recheckMs } : report(deps, stored, fail(failure), signal);
 }
 
-function isToStop(stored: Instance, { isStandby }: InstanceWorld): boolean {
+function isToStop(stored: Instance, { isStandby }: InstanceReferenceLookup): boolean {
   return (
     !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } }) ||
-    isHeld(stored) ||
+    mustStayStopped(stored) ||
     isStandby === true
   );
 }
 
-function describeOffer(stored: Instance, { getProfile }: InstanceWorld): Said {
-  const { bandwidth, maxPauseMilliseconds } = expandPresent(stored, getProfile).migration ?? {};
+function describeOffer(stored: Instance, { getProfile }: InstanceReferenceLookup): Said {
+  const { bandwidth, maxPauseMilliseconds } = expandWithExistingProfiles(stored, getProfile).migration ?? {};
   return { state: 'Offered', bandwidth, maxPauseMilliseconds };
 }
 
@@ -119,11 +119,11 @@ async function thaw({ driver }: LinkedLiveDeps, stored: Instance, signal: AbortS
 async function receiveFromLink(
   deps: LinkedLiveDeps,
   stored: Instance,
-  desired: LiveRequest,
+  desired: LiveTransferRequest,
   signal: AbortSignal,
 ): Promise<WorkResult> {
   const name = hostNameOf(stored);
-  const { state } = findLiveReport(stored, stored.spec.hold) ?? {};
+  const { state } = findLiveTransferReport(stored, stored.spec.hold) ?? {};
   if (state === 'Failed') return {};
   if (state === 'Received') {
     const isThere = (await deps.driver.observe(name, signal))?.state === 'Running';
@@ -142,7 +142,7 @@ async function receiveFromLink(
   return report(
     deps,
     stored,
-    { state: states[kind], message: message && briefLine(message, longestMessage) },
+    { state: states[kind], message: message && sanitizeAndTruncateLine(message, longestMessage) },
     signal,
   );
 }
@@ -153,7 +153,7 @@ async function fetchMachine(
     stored,
     desired,
     report,
-  }: { readonly stored: Instance; readonly desired: LiveRequest; readonly report: ReportProgress },
+  }: { readonly stored: Instance; readonly desired: LiveTransferRequest; readonly report: ReportProgress },
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = 'default' } = stored.metadata;
@@ -161,13 +161,13 @@ async function fetchMachine(
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
   await requireExpected(deps, stored, signal);
-  const world = worldOf(deps, stored.metadata);
+  const world = createReferenceLookup(deps, stored.metadata);
   const resolution = resolveInstance(stored, world);
   if (resolution.kind === 'blocked') throw new HostError('Unavailable', resolution.message);
   const { parts } = resolution;
   await requireOwnDisk(deps, volume, parts);
-  await dropEarlierMachine(deps, hostName, signal);
-  const devices = [...expandPresent(stored, world.getProfile).devices.keys()];
+  await deleteVmOfEarlierAttempt(deps, hostName, signal);
+  const devices = [...expandWithExistingProfiles(stored, world.getProfile).devices.keys()];
   const foreignIds = new Map(
     devices.map((device) => [deviceId(uidOf(stored), device), deviceId(uid, device)]),
   );
@@ -190,7 +190,7 @@ async function requireExpected(
   if (
     current === undefined ||
     current.spec.hold !== spec.hold ||
-    findLiveReport(current, spec.hold)?.state === 'Received'
+    findLiveTransferReport(current, spec.hold)?.state === 'Received'
   )
     throw new HostError('NotSupported', 'it has already arrived, or is no longer expected');
 }

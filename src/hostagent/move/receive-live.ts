@@ -1,16 +1,16 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { HostError } from '../exec/host-error.ts';
 import { rootSizeOf } from '../instance/disk/root-size.ts';
-import type { InputValues, LiveSource } from '../instance/driver.ts';
-import type { Uses } from '../instance/instance-tools.ts';
+import type { InputValues, LiveMigrationSource } from '../instance/driver.ts';
+import type { PickTools } from '../instance/instance-tools.ts';
 import { buildSpec } from '../instance/plan-with-restarts.ts';
 import type { InstanceParts } from '../instance/spec/resolve-instance.ts';
-import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
+import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
 import type { FindFailoverBlocker } from '../instance/start/failover-check.ts';
-import { askNamespace } from '../instance/start/start-obstacle.ts';
+import { fetchNamespace } from '../instance/start/start-obstacle.ts';
 
-export type ReceiveLiveDeps = Uses<'clock' | 'clusterApi' | 'disks' | 'driver' | 'inputSources'> &
-  WorldDeps & {
+export type ReceiveLiveDeps = PickTools<'clock' | 'clusterApi' | 'disks' | 'driver' | 'inputSources'> &
+  ReferenceLookupDeps & {
     readonly findHeirObstacle: FindFailoverBlocker;
   };
 
@@ -32,21 +32,21 @@ interface Arriving {
 export async function receiveLive(
   deps: ReceiveLiveDeps,
   arriving: Arriving,
-  source: LiveSource,
+  source: LiveMigrationSource,
   signal: AbortSignal,
 ): Promise<string> {
   const { driver } = deps;
   if (driver.memory === undefined)
     throw new HostError('NotSupported', 'it does not support virtual machines');
   // Check that no linked cluster has taken over the namespace. A normal start checks that, but a live move skips the start.
-  const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
+  const home = await fetchNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
   const rootfs = arriving.rootfs ?? (await makeVolume(deps, arriving, signal));
   const spec = buildSpec({ ...arriving, rootfs });
   await driver.apply({ action: 'define', spec }, signal);
   if (arriving.parts.inputs !== undefined)
-    await driver.supply(spec.name, await requireInputs(deps, arriving.stored), signal);
+    await driver.supply(spec.name, await requireSecretsAndConfigMaps(deps, arriving.stored), signal);
   const isDiskShared = arriving.rootfs !== undefined;
   await driver.memory.receive(spec.name, { ...source, isDiskShared }, signal).catch((cause: unknown) => {
     // Not retried: the source may be paused, and resumes only when it learns that the move has failed.
@@ -56,10 +56,10 @@ export async function receiveLive(
 }
 
 /** Throws if a missing Secret or ConfigMap would block the instance's start on this member. */
-export async function requireInputs(deps: ReceiveLiveDeps, stored: Instance): Promise<InputValues> {
+export async function requireSecretsAndConfigMaps(deps: ReceiveLiveDeps, stored: Instance): Promise<InputValues> {
   const { values, problem } = await deps.inputSources.resolve(
     stored,
-    worldOf(deps, stored.metadata).getProfile,
+    createReferenceLookup(deps, stored.metadata).getProfile,
   );
   if (problem === undefined) return values;
   // Only a Secret or ConfigMap that this member has not read yet is worth a retry.
@@ -67,7 +67,7 @@ export async function requireInputs(deps: ReceiveLiveDeps, stored: Instance): Pr
 }
 
 /** Deletes the VM of an earlier attempt. It is older than the source's state, and must never be thawed. */
-export async function dropEarlierMachine(
+export async function deleteVmOfEarlierAttempt(
   { driver }: ReceiveLiveDeps,
   name: string,
   signal: AbortSignal,

@@ -5,7 +5,7 @@ const maxPasses = 5;
 const shortMs = 3_000;
 
 /** Copies what has changed during the last pass, for as long as that halves its time. The rest is copied during the downtime. */
-export async function repeatWhileShrinking(
+export async function repeatPrecopyPasses(
   clock: Pick<Clock, 'monotonicMs'>,
   pass: () => Promise<void>,
 ): Promise<void> {

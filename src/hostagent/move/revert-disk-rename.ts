@@ -2,12 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
-import { killFor } from '../instance/disk/restore-disk.ts';
-import type { Uses, Watches } from '../instance/instance-tools.ts';
+import { killForDiskReplacement } from '../instance/disk/restore-disk.ts';
+import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 
-export type RevertRenameDeps = Uses<'disks' | 'driver' | 'events' | 'records' | 'wake'> &
-  Watches<'instances'>;
+export type RevertRenameDeps = PickTools<'disks' | 'driver' | 'events' | 'records' | 'wake'> &
+  PickInformers<'instances'>;
 
 const underWay: WorkResult = { recheckMs: 500 };
 
@@ -34,7 +34,7 @@ export async function revertDiskRename(
   const doing = `returning its disk to ${former.metadata.name}`;
   // An earlier step of the deletion has already drained the instance.
   const drained = { ...deps, isDraining: () => Promise.resolve(false) };
-  if (await killFor(drained, { stored: successor, hostName }, 'Renaming', doing, signal)) {
+  if (await killForDiskReplacement(drained, { stored: successor, hostName }, 'Renaming', doing, signal)) {
     const request = { doing, wake: () => deps.wake(hostName), after: () => records.remove(volume) };
     disks.changeSnapshot(disk.pool, { action: 'renameVolume', volume, to }, request);
   }

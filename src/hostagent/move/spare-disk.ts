@@ -4,11 +4,11 @@ import { instances } from '../../api/generated/resources.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
-import type { Uses } from '../instance/instance-tools.ts';
+import type { PickTools } from '../instance/instance-tools.ts';
 import { volumeName } from '../instance/names.ts';
-import { removeForGood, type RemoveDeps } from '../instance/remove-instance.ts';
+import { removeInstancePermanently, type RemoveDeps } from '../instance/remove-instance.ts';
 
-export type RemoveCopyDeps = RemoveDeps & Uses<'clusterApi' | 'memberName'>;
+export type RemoveCopyDeps = RemoveDeps & PickTools<'clusterApi' | 'memberName'>;
 
 const removalRecheckMs = 500;
 
@@ -16,8 +16,8 @@ const removalRecheckMs = 500;
  * Records in `status.spareDisk` that this member writes a second copy of the disk into a shared pool. Call it before the first
  * write, and after saving the local record that later releases the claim.
  */
-export async function claimSpare(
-  deps: Uses<'clusterApi' | 'memberName'>,
+export async function recordSpareDiskClaim(
+  deps: PickTools<'clusterApi' | 'memberName'>,
   stored: Instance,
   pool: string,
   signal: AbortSignal,
@@ -29,7 +29,7 @@ export async function claimSpare(
   await reportSpare(deps, current, { member: deps.memberName, pool }, signal);
 }
 
-/** Like `removeForGood`, but also deletes a disk in a shared pool if the API lists it as this member's spare. */
+/** Like `removeInstancePermanently`, but also deletes a disk in a shared pool if the API lists it as this member's spare. */
 export async function removeCopy(
   deps: RemoveCopyDeps,
   hostName: string,
@@ -48,7 +48,7 @@ export async function removeCopy(
     if (removal === 'UnderWay') return removalRecheckMs;
     await reportSpare(deps, current, undefined, signal);
   }
-  return removeForGood(deps, hostName, record, signal);
+  return removeInstancePermanently(deps, hostName, record, signal);
 }
 
 async function findOwnerOfSpare(
@@ -66,7 +66,7 @@ async function findOwnerOfSpare(
 }
 
 async function reportSpare(
-  deps: Uses<'clusterApi'>,
+  deps: PickTools<'clusterApi'>,
   current: Instance,
   spareDisk: InstanceStatus['spareDisk'],
   signal: AbortSignal,

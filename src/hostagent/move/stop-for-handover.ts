@@ -2,32 +2,32 @@ import { findCondition } from '../../api/conditions.ts';
 import { isStopForced } from '../../api/instance/force-stop.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import { enterPhase, mayEnterPhase } from '../../api/placement/move-phases.ts';
-import { findKeptPool, type Move } from '../../api/placement/move.ts';
+import { findUnchangedSharedPool, type Move } from '../../api/placement/move.ts';
 import { servingCondition } from '../../api/report-condition.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { setAgentCondition, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Uses, Watches } from '../instance/instance-tools.ts';
+import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
 import type { BootOrder } from '../instance/start/boot-order.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
-import { rememberObject, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
+import { toRecordedInstance, type DiskRecord, type InstanceRecord } from '../instance/instance-records.ts';
 import { hostNameOf, instanceHostName, volumeName } from '../instance/names.ts';
 import { ownsContainer } from '../instance/strays/owns-container.ts';
-import { planInterruption, killedMessage } from '../instance/plan.ts';
+import { planTemporaryStop, killedMessage } from '../instance/plan.ts';
 import { stopGraceOf } from '../instance/plan-with-restarts.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
-import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
+import { buildRestoreRebuildStatus } from '../instance/status/build-restore-rebuild-status.ts';
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
-import { worldOf } from '../instance/spec/world-of.ts';
-import { areVolumesIdle, isSharedVolumeBusy, requireSoleUser } from './carried-volumes.ts';
-import { findJoined } from './finish-join.ts';
+import { createReferenceLookup } from '../instance/spec/create-reference-lookup.ts';
+import { areVolumesIdle, isSharedVolumeBusy, requireExclusiveVolumeUse } from './carried-volumes.ts';
+import { findDiskAwaitingHandover } from './finish-shared-disk-handover.ts';
 
 export type HandoverDeps = CommitReportDeps &
   DetachNicsDeps &
-  Uses<'clock' | 'disks' | 'records' | 'wake'> &
-  Watches<'instances'> & { readonly bootOrder: BootOrder };
+  PickTools<'clock' | 'disks' | 'records' | 'wake'> &
+  PickInformers<'instances'> & { readonly bootOrder: BootOrder };
 
 const recheckMs = 500;
 const stopped: InstanceStatus = {
@@ -73,7 +73,7 @@ export async function stopForHandover(
 async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
   // Wait until the last live move is finished: a shared disk allows two clients, and that move's source may still be one.
-  if ((await findJoined(deps, held.stored)) !== undefined) return { changes: {}, recheckMs };
+  if ((await findDiskAwaitingHandover(deps, held.stored)) !== undefined) return { changes: {}, recheckMs };
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
   if (waitMs !== undefined) return { changes: { state: 'Stopping' }, recheckMs: waitMs };
@@ -91,7 +91,7 @@ async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortS
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
   if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
-  await requireSoleUser(deps, held.stored, signal);
+  await requireExclusiveVolumeUse(deps, held.stored, signal);
   return deps.disks.isBusy(held.volume) || isSharedVolumeBusy(deps, held.stored)
     ? { changes: {}, recheckMs }
     : { changes: await release(deps, held, move, signal) };
@@ -108,8 +108,8 @@ async function stop(
   const own = (await ownsContainer(records, observed, hostName, volume)) ? observed : undefined;
   const graceMs = isStopForced(stored)
     ? 0
-    : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
-  const { steps, wait } = planInterruption(own, graceMs, clock.now());
+    : stopGraceOf(resolveInstance(stored, createReferenceLookup(deps, stored.metadata)));
+  const { steps, wait } = planTemporaryStop(own, graceMs, clock.now());
   // Removed NICs are detached during the wait, because the stop may take an hour.
   if (steps.length === 0) await detachRemovedNics(deps, stored, own, signal);
   for (const step of steps) {
@@ -129,15 +129,15 @@ async function release(
   signal: AbortSignal,
 ): Promise<InstanceStatus> {
   const record = await requireRecord(deps, held);
-  await deps.records.put({ ...record, object: rememberObject(held.stored), move: 'leaving' }, held.hostName);
-  const sharedPool = findKeptPool(held.stored);
+  await deps.records.put({ ...record, object: toRecordedInstance(held.stored), move: 'leaving' }, held.hostName);
+  const sharedPool = findUnchangedSharedPool(held.stored);
   if (sharedPool !== undefined && move.live !== true)
     await deps.disks.detach(sharedPool, held.volume, signal);
   const { imageDigest = held.stored.status?.imageDigest } = record.disk;
   return {
     ...(move.live === true ? {} : stopped),
     imageDigest,
-    ...describeCarriedOut(held.stored, record.disk),
+    ...buildRestoreRebuildStatus(held.stored, record.disk),
     move: enterPhase('source', move, 'Finishing'),
   };
 }
@@ -156,7 +156,7 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   const hostName = instanceHostName(namespace, name);
   const to = volumeName(hostName, uid);
   if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
-  await records.put({ uid, object: rememberObject(successor), disk: { ...disk, isMade: false } }, hostName);
+  await records.put({ uid, object: toRecordedInstance(successor), disk: { ...disk, isMade: false } }, hostName);
   // No `await` may come between this check and the job: the new instance's deletion waits only for jobs that have begun.
   if (findRenamed() !== successor) return { recheckMs };
   disks.changeSnapshot(

@@ -1,21 +1,21 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { findHealing } from '../../api/healing/run-lease.ts';
-import { findPromoted } from '../../api/healing/standby.ts';
+import { findPromotedStandbyCopy } from '../../api/healing/standby.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { setAgentCondition, uidOf, type AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { isRebuildDue } from '../instance/disk/rebuild-disk.ts';
-import { findRestore } from '../instance/disk/restore-disk.ts';
-import { rememberObject, type InstanceRecord } from '../instance/instance-records.ts';
-import type { Uses } from '../instance/instance-tools.ts';
+import { findPendingRestore } from '../instance/disk/restore-disk.ts';
+import { toRecordedInstance, type InstanceRecord } from '../instance/instance-records.ts';
+import type { PickTools } from '../instance/instance-tools.ts';
 import { hostNameOf, volumeName } from '../instance/names.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import { promoteCopy } from '../standby/promote-copy.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
 import { recoverDisk, type RecoverDiskDeps } from '../storage/shared/recover-disk.ts';
-import { isJoinedArrival } from './joined-disks.ts';
+import { isVmOfCurrentLiveMove } from './joined-disks.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
 export type TakeOverDiskDeps = CommitReportDeps & RecoverDiskDeps & RemoveCopyDeps;
@@ -50,7 +50,7 @@ export async function takeOverDisk(
 
 function findPool(stored: Instance): string | undefined {
   const { healed, sharedPool, standby } = stored.status ?? {};
-  const isFromCopy = findPromoted(stored) !== undefined && healed?.promoted !== true;
+  const isFromCopy = findPromotedStandbyCopy(stored) !== undefined && healed?.promoted !== true;
   return isFromCopy && stored.metadata.deletionTimestamp === undefined ? standby?.pool : sharedPool;
 }
 
@@ -63,20 +63,20 @@ async function takeUp(
   const volume = volumeName(hostName, uidOf(stored));
   const found = await deps.records.get(volume);
   const record = found === 'unreadable' ? undefined : found;
-  if (record !== undefined && isJoinedArrival(record, stored)) return undefined;
+  if (record !== undefined && isVmOfCurrentLiveMove(record, stored)) return undefined;
   if (record !== undefined && isOfThisStay(record, stored)) {
-    const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
+    const mayBreak = (): Promise<boolean> => isStillPlacedHere(deps, stored, signal);
     if (isBeingRecovered(stored) && !(await recoverDisk(deps, stored, { pool, volume, mayBreak }, signal)))
       return soon;
-    return isErasureDue(record, stored) && !(await isStillOwn(deps, stored, signal)) ? soon : undefined;
+    return isErasureDue(record, stored) && !(await isStillPlacedHere(deps, stored, signal)) ? soon : undefined;
   }
-  if (!(await isStillOwn(deps, stored, signal))) return soon;
+  if (!(await isStillPlacedHere(deps, stored, signal))) return soon;
   if (record !== undefined) return dropEarlierStay(deps, given, record, signal);
   const outcome = await obtain(deps, given, volume, signal);
   if (outcome !== 'Done') return outcome === 'Missing' ? undefined : soon;
   const { imageDigest, restored, rebuilt } = stored.status ?? {};
   const disk = { pool, isMade: true, imageDigest, restored, rebuilt };
-  await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+  await deps.records.put({ uid: uidOf(stored), object: toRecordedInstance(stored), disk }, hostName);
   return isBeingRecovered(stored) ? takeUp(deps, given, signal) : undefined;
 }
 
@@ -90,11 +90,11 @@ async function obtain(
   volume: string,
   signal: AbortSignal,
 ): ReturnType<typeof promoteCopy> {
-  const copy = findPromoted(stored);
+  const copy = findPromotedStandbyCopy(stored);
   if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
   // Only a failover or a recovery may break the lock: a move has released it, and any other holder may still use the disk.
   if (findHealing(stored) === undefined) return 'Done';
-  const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
+  const mayBreak = (): Promise<boolean> => isStillPlacedHere(deps, stored, signal);
   return (await claimVolume(deps.disks, { pool, volume, mayBreak }, signal)) ? 'Done' : 'UnderWay';
 }
 
@@ -105,12 +105,12 @@ function isOfThisStay({ object, isDeleted }: InstanceRecord, { metadata, status 
 }
 
 function isErasureDue({ disk }: InstanceRecord, stored: Instance): boolean {
-  return disk !== undefined && (isRebuildDue(stored, disk) || findRestore(stored, disk) !== undefined);
+  return disk !== undefined && (isRebuildDue(stored, disk) || findPendingRestore(stored, disk) !== undefined);
 }
 
 /** Queries the API. A member that is cut off from the cluster may still reach the pool, while its cache misses a healing. */
-export async function isStillOwn(
-  { clusterApi, memberName }: Uses<'clusterApi' | 'memberName'>,
+export async function isStillPlacedHere(
+  { clusterApi, memberName }: PickTools<'clusterApi' | 'memberName'>,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<boolean> {

@@ -2,8 +2,8 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
 import { findWireGuardPort } from '../../api/network/encryption.ts';
-import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
-import { parentOn } from '../../api/network/parent-network.ts';
+import { hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
+import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
 import { networkHwaddr, networkInterfaceName, networkLabel } from './names.ts';
 import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
@@ -18,12 +18,12 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
   const { bridge, dns } = networkSettings(network);
   const part = network.spec.members?.find((member) => member.name === memberName);
   const externalInterfaces = part?.externalInterfaces ?? [];
-  const node = findNode(network, memberName);
+  const node = findMemberMeshNode(network, memberName);
   const ipv4 = buildIpv4(network, node);
   const ipv6 = buildIpv6(network, node);
   const tunnel = encrypt(buildTunnel(network, node), memberName, cluster);
   const peers = network.status?.peers?.map(networkInterfaceName);
-  const parent = parentOn(network, memberName);
+  const parent = parentInterfaceOn(network, memberName);
   return {
     name,
     uid,
@@ -49,8 +49,8 @@ function buildRaw(network: Network, cluster: Cluster | undefined): Pick<NetworkS
   return rawDnsmasq.length > 0 && describeDeniedDnsmasq(cluster, network) === undefined ? { rawDnsmasq } : {};
 }
 
-export function findNode(network: Network, memberName: string): NetworkStatusNode | undefined {
-  return isJoinedBridge(network) ? network.status?.nodes?.find(({ name }) => name === memberName) : undefined;
+export function findMemberMeshNode(network: Network, memberName: string): NetworkStatusNode | undefined {
+  return isOverlayBridge(network) ? network.status?.nodes?.find(({ name }) => name === memberName) : undefined;
 }
 
 function buildIpv4(network: Network, node: NetworkStatusNode | undefined): Ipv4Spec | undefined {

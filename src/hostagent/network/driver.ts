@@ -10,7 +10,7 @@ export interface NetworkDriver {
   findWait?(spec: NetworkSpec): string | undefined;
 
   /** Returns the network's pieces on this host, in dependency order. Pure. */
-  render(spec: NetworkSpec): readonly Piece[];
+  render(spec: NetworkSpec): readonly NetworkComponent[];
 
   /** Reads the host, without side effects. Missing pieces are omitted. */
   observe(network: NetworkRef, signal: AbortSignal): Promise<NetworkObservation>;
@@ -32,7 +32,7 @@ export interface NetworkDriver {
   listAssigned?(network: Pick<NetworkRef, 'name'>, id: string): Promise<readonly string[]>;
 
   /** Sets the names and routes of a network that spans members. */
-  putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;
+  putDirectory?(network: NetworkRef, directory: DnsNamesAndRoutes, signal: AbortSignal): Promise<void>;
 
   /** Applies ACLs and forwards locally. They are in force when this returns. */
   putPolicies?(network: NetworkSpec, plan: PlanPolicies, signal: AbortSignal): Promise<void>;
@@ -40,13 +40,13 @@ export interface NetworkDriver {
   readonly listNics?: (network: string) => readonly NicOwner[] | undefined;
 }
 
-export interface Directory {
+export interface DnsNamesAndRoutes {
   readonly names: readonly { readonly name: string; readonly address: string }[];
-  readonly routes: readonly FarRoute[];
+  readonly routes: readonly RemoteNicRoute[];
 }
 
 /** A subnet behind a NIC on another member. */
-export interface FarRoute {
+export interface RemoteNicRoute {
   readonly subnet: string;
   readonly hwaddr: string;
   readonly ipv4Address: string | undefined;
@@ -101,14 +101,14 @@ export interface RenderedText {
 }
 
 /** One component of a network on a host, such as an interface, a ruleset or a service. */
-export interface Piece extends RenderedText {
+export interface NetworkComponent extends RenderedText {
   readonly id: string;
   /** It is not set up while one of these pieces fails. */
   readonly needs?: readonly string[];
 }
 
 /** The ID prefix of pieces that belong to the whole host. They are never removed, because other software may rely on them. */
-export const hostPiece = 'host/';
+export const hostWideComponentPrefix = 'host/';
 
 export interface SubnetSpec {
   /** The gateway's address with the prefix length, such as `10.5.0.1/24`. */
@@ -200,7 +200,7 @@ export interface NetworkObservation {
 
 export type NetworkStep =
   /** Creates the piece, or repairs it. */
-  | { readonly action: 'putPiece'; readonly piece: Piece; readonly network: NetworkSpec }
+  | { readonly action: 'putPiece'; readonly piece: NetworkComponent; readonly network: NetworkSpec }
   | { readonly action: 'removePiece'; readonly id: string }
   /** Fails with `InUse` if another NIC has a requested address or route. */
   | { readonly action: 'putHost'; readonly host: NetworkHost; readonly network: NetworkSpec }

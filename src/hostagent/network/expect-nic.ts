@@ -8,7 +8,7 @@ import {
   expectAddress,
   expectLink,
   expectMtu,
-  expectOfLink,
+  expectLinkProperty,
   expectRoute,
   expectSysctl,
   expectUp,
@@ -16,14 +16,14 @@ import {
   type Baseline,
 } from '../drift/expectation.ts';
 import type { Route } from '../drift/host-state.ts';
-import { expectUnaddressed } from '../ovn/host-network.ts';
+import { expectHostIsolation } from '../ovn/host-network.ts';
 import { expectOwnBridge } from './bridge/expect-own-bridge.ts';
 import type { NetworkDriver, NetworkHost } from './driver.ts';
 import { expectForwarding } from './forwarding.ts';
 import type { Link } from './list-links.ts';
 import { bridgeGroup } from './nft-table.ts';
-import { switchEndOf } from './ovn/port-splice.ts';
-import { relayOf, routedGateways } from './parent/pair-scripts.ts';
+import { ovsPortNameOf } from './ovn/port-splice.ts';
+import { macvlanRelayNamesOf, routedGateways } from './parent/pair-scripts.ts';
 import { vlanNameOf } from './parent/script-parts.ts';
 import { portTable } from './port-rules.ts';
 import { portScriptOf } from './port-script.ts';
@@ -53,7 +53,7 @@ export function expectNic(nic: AttachedNic): ExpectationGroup {
     ...expectConnection(nic),
     ...(queueLength
       ? [
-          expectOfLink(
+          expectLinkProperty(
             id,
             'queue length',
             ({ txqlen }) => txqlen === queueLength,
@@ -77,7 +77,7 @@ function expectConnection(nic: AttachedNic): ExpectationGroup {
         ...expectParent(parent),
         ...expectVlanInterface(nic),
         ...expectRelay(nic),
-        ...[spec.id, relayOf(spec.id).link].flatMap(expectSilent),
+        ...[spec.id, macvlanRelayNamesOf(spec.id).link].flatMap(expectSilent),
       ];
     case 'ovn':
       return expectSwitchPort(nic);
@@ -112,8 +112,8 @@ function expectPort(id: string, bridge: string, isIsolated: boolean): Expectatio
   const hasIsolation = ({ linkinfo }: Link): boolean =>
     (linkinfo?.info_slave_data?.['isolated'] ?? isIsolated) === isIsolated;
   return [
-    expectOfLink(id, 'bridge', ({ master }) => master === bridge),
-    expectOfLink(id, 'isolation', hasIsolation),
+    expectLinkProperty(id, 'bridge', ({ master }) => master === bridge),
+    expectLinkProperty(id, 'isolation', hasIsolation),
     expectUp(id),
   ];
 }
@@ -164,18 +164,18 @@ function expectHostBridgePort(nic: AttachedNic): ExpectationGroup {
 
 function expectRelay(nic: AttachedNic): ExpectationGroup {
   const { hwaddr, id } = nic.host;
-  const { link } = relayOf(id);
+  const { link } = macvlanRelayNamesOf(id);
   const isWhole = ({ address, flags }: Link): boolean =>
     address === hwaddr.toLowerCase() && flags.includes('ALLMULTI') && flags.includes('UP');
   return [
-    ...withScript(nic, [expectLink(link), expectOfLink(link, 'settings', isWhole), expectUp(id)]),
+    ...withScript(nic, [expectLink(link), expectLinkProperty(link, 'settings', isWhole), expectUp(id)]),
     ...[id, link].map((one) => expectFirstMtu(nic, one)),
   ];
 }
 
 function expectSwitchPort(nic: AttachedNic): ExpectationGroup {
   const { id, mtu } = nic.spec;
-  const end = switchEndOf(id, { datapathType: 'netdev' });
+  const end = ovsPortNameOf(id, { datapathType: 'netdev' });
   const port: Expectation = {
     what: `the switch port of ${id}`,
     link: end,
@@ -187,7 +187,7 @@ function expectSwitchPort(nic: AttachedNic): ExpectationGroup {
   return [
     ...withScript(nic, [expectUp(id), port]),
     ...(mtu === undefined ? [] : [expectMtu(id, mtu)]),
-    ...[id, end].flatMap(expectUnaddressed),
+    ...[id, end].flatMap(expectHostIsolation),
   ];
 }
 
@@ -196,7 +196,7 @@ function expectRouted(nic: AttachedNic): ExpectationGroup {
   const { id, routes = [] } = host;
   const way = { link: id, protocol: routeProtocols.routedNic };
   const hostEnd = [
-    expectOfLink(id, 'group', ({ group }) => group === `${bridgeGroup}`, `group ${bridgeGroup}`),
+    expectLinkProperty(id, 'group', ({ group }) => group === `${bridgeGroup}`, `group ${bridgeGroup}`),
     spec.mtu === undefined ? expectFirstMtu(nic, id) : expectMtu(id, spec.mtu),
     expectSysctl(id, 'ipv6', 'accept_ra', 0),
     ...withConnect(nic, `ip link set dev ${id} up`, [expectUp(id)]),
@@ -316,7 +316,7 @@ function expectFirstMtu({ baseline, parent = '', type }: AttachedNic, link: stri
 }
 
 function expectAltName(id: string, name: string): Expectation {
-  const named = expectOfLink(id, `name ${name}`, ({ altnames = [] }) => altnames.includes(name));
+  const named = expectLinkProperty(id, `name ${name}`, ({ altnames = [] }) => altnames.includes(name));
   return { ...named, isMinor: true, fix: `ip link property add dev ${id} altname ${quoteForShell(name)}` };
 }
 

@@ -5,19 +5,19 @@ import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import {
-  appliesTo,
-  isGuarded,
+  aclAppliesToNic,
+  mayNicHaveAclRules,
   listPeers,
-  listsAcl,
-  namesAddressSet,
+  networkListsAcl,
+  referencesAddressSet,
 } from '../../api/policy/compile-policy.ts';
-import { viewForward } from '../../api/policy/draining.ts';
+import { pickEffectiveForwardFields } from '../../api/policy/draining.ts';
 import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
-import { bothSides, differsIn, isOtherSpec } from '../../runtime/what-changed.ts';
+import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { NetworkDriver } from './driver.ts';
 import type { NicOwner } from './policies.ts';
@@ -37,15 +37,15 @@ export function followPolicies(
     matters: (change: InformerChange<T>) => boolean,
     toKeys: (object: T) => readonly string[],
   ): KeyStream =>
-    relatedKeys(informer, (change) => (matters(change) ? bothSides(change).flatMap(toKeys) : []), {
+    relatedKeys(informer, (change) => (matters(change) ? oldAndNewObjects(change).flatMap(toKeys) : []), {
       quietMs,
       clock,
     });
   const areUsed = (): boolean => acls.list().length + forwards.list().length > 0;
   return mergeKeys(
-    on(acls, isOtherSpec, (acl) => bridges.enforcing([acl])),
-    on(addressSets, isOtherSpec, (set) =>
-      bridges.enforcing(acls.list().filter((acl) => namesAddressSet(acl, set))),
+    on(acls, hasSpecChanged, (acl) => bridges.enforcing([acl])),
+    on(addressSets, hasSpecChanged, (set) =>
+      bridges.enforcing(acls.list().filter((acl) => referencesAddressSet(acl, set))),
     ),
     on(namespaces, isRelabelled, () => bridges.enforcing(acls.list().filter(selectsNamespaces))),
     on(
@@ -54,10 +54,10 @@ export function followPolicies(
       ({ metadata }) =>
         bridges.withNic((nic) => nic.instance === metadata.name && nic.namespace === metadata.namespace),
     ),
-    on(profiles, differsIn(aclsOf), ({ metadata }) =>
+    on(profiles, createChangePredicate(aclsOf), ({ metadata }) =>
       bridges.withNic(({ namespace }) => namespace === metadata.namespace),
     ),
-    on(forwards, differsIn(viewForward), ({ spec }) => [spec.network]),
+    on(forwards, createChangePredicate(pickEffectiveForwardFields), ({ spec }) => [spec.network]),
     on(
       ports,
       (change) => areUsed() && isOtherNic(change),
@@ -79,7 +79,7 @@ class Bridges {
   enforcing(acls: readonly NetworkACL[]): readonly string[] {
     if (acls.length === 0) return [];
     return this.#find((nic, network) =>
-      acls.some((acl) => appliesTo(acl, nic) || listsAcl(network, keyOf(acl))),
+      acls.some((acl) => aclAppliesToNic(acl, nic) || networkListsAcl(network, keyOf(acl))),
     );
   }
 
@@ -91,7 +91,7 @@ class Bridges {
     const network = this.#informers.networks.get(name);
     if (network?.spec.type !== 'bridge') return false;
     const sources = { acls: this.#informers.acls.list(), networkAcls: network.spec.acls ?? [] };
-    return this.#hasForwards(name) || (this.#listLocal(name)?.some((nic) => isGuarded(nic, sources)) ?? true);
+    return this.#hasForwards(name) || (this.#listLocal(name)?.some((nic) => mayNicHaveAclRules(nic, sources)) ?? true);
   }
 
   #find(matches: (nic: NicOwner, network: Network) => boolean): readonly string[] {
@@ -137,7 +137,7 @@ function isRelabelled({ before, after }: InformerChange<KubernetesObject>): bool
   return !isDeepStrictEqual(before?.metadata.labels, after?.metadata.labels);
 }
 
-const isOtherNic = differsIn((port: NetworkPort) => [nicOfPort(port, {}), port.spec.member]);
+const isOtherNic = createChangePredicate((port: NetworkPort) => [nicOfPort(port, {}), port.spec.member]);
 
 function aclsOf(profile: Profile): readonly unknown[] | undefined {
   const named = Object.entries(profile.spec.devices ?? {}).filter(([, { nic }]) => nic?.acls !== undefined);

@@ -31,4 +31,4 @@ export function networkHwaddr(uid: string): string {
 export const wireGuardPrefix = 'muster_wg';
 
 /** The beginning of the alias of a VXLAN or GRE interface. */
-export const tunnelMark = 'muster-tunnel:';
+export const tunnelAliasPrefix = 'muster-tunnel:';

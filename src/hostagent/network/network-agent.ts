@@ -3,7 +3,7 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
-import { spansMembers, hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
+import { spansMembers, hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
@@ -14,10 +14,10 @@ import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
-import { buildNetworkSpec, findNode } from './build-network-spec.ts';
-import { convergePieces } from './converge-pieces.ts';
+import { buildNetworkSpec, findMemberMeshNode } from './build-network-spec.ts';
+import { convergeNetworkComponents } from './converge-network-components.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from './driver.ts';
-import { planHosts, planNetworkRemoval } from './plan.ts';
+import { planNicDhcpAndRules, planNetworkRemoval } from './plan.ts';
 import type { ReconcilePolicies } from './policy-reconciler.ts';
 
 export type NetworkDrivers = Readonly<
@@ -111,7 +111,7 @@ async function createNetwork(
   // Interfaces are recorded before they are added as ports and dropped after they are released, so that none is left behind.
   const takenInterfaces = [...new Set([...(record?.externalInterfaces ?? []), ...externalInterfaces])];
   await records.put(name, { ...known, externalInterfaces: takenInterfaces });
-  const { failure, observed } = await convergePieces(driver, { ...spec, takenInterfaces }, signal);
+  const { failure, observed } = await convergeNetworkComponents(driver, { ...spec, takenInterfaces }, signal);
   driver.keep?.(spec, observed);
   if (failure === undefined && takenInterfaces.length > externalInterfaces.length) {
     await records.put(name, { ...known, externalInterfaces });
@@ -123,7 +123,7 @@ async function createNetwork(
   }
   // With an empty cache, all NICs would appear to be gone, and would lose their routes.
   if (spansMembers(stored)) await orAborted(portsSynced, signal);
-  const steps = planHosts(spec, listHosts(stored), observed).map(
+  const steps = planNicDhcpAndRules(spec, listHosts(stored), observed).map(
     (step) => () =>
       driver.apply(spec, step, signal).catch((error: unknown) => {
         // One instance that cannot get its address reports that itself, and must not block the others.
@@ -151,7 +151,7 @@ function findWait(
   if (lacksParent(stored, memberName))
     return 'has no parent on this member; set one in spec.members or spec.parent';
   if (!isAllocated(stored)) return record !== undefined && isRefused(stored) ? undefined : subnetWait;
-  return awaitsNode(stored, memberName) ? "waiting for this member's allocation" : undefined;
+  return awaitsMeshNodeAllocation(stored, memberName) ? "waiting for this member's allocation" : undefined;
 }
 
 /** Whether every requested subnet has been allocated. */
@@ -175,9 +175,9 @@ function requireDriver(drivers: NetworkDrivers, type: NetworkDriver['type'], doi
 }
 
 /** Whether the controller has yet to allocate this member's node in a joined bridge. Throws if the allocation is unusable. */
-export function awaitsNode(network: Network, memberName: string): boolean {
-  if (!isJoinedBridge(network)) return false;
-  const node = findNode(network, memberName);
+export function awaitsMeshNodeAllocation(network: Network, memberName: string): boolean {
+  if (!isOverlayBridge(network)) return false;
+  const node = findMemberMeshNode(network, memberName);
   const { ipv4Address, ipv6Address, nodes = [], tunnelId } = network.status ?? {};
   if (node === undefined || (hasTunnels(network) && tunnelId === undefined)) return true;
   const refuse = (problem: string): never => {

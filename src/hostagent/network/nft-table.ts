@@ -1,5 +1,5 @@
 import ipaddr from 'ipaddr.js';
-import { keptTablesOf } from '../drift/kept-tables.ts';
+import { enforcedNftTablesOf } from '../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 
 /** A marker chain has the digest of the rules in its name, so the loaded version can be read from the host. */
@@ -10,7 +10,7 @@ export const bridgeGroup = 28_021;
 
 /** Applies a script of `dropTable` and `replaceTable` texts atomically, and keeps its tables so. */
 export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
-  await keptTablesOf(commands).load(text, signal);
+  await enforcedNftTablesOf(commands).load(text, signal);
 }
 
 /** The first line creates the table if it is missing, so that the deletion cannot fail. */

@@ -8,16 +8,16 @@ export function familyOf(address: string): Family {
   return address.includes(':') ? 'ip6' : 'ip';
 }
 
-export function ofFamily(family: Family, addresses: readonly string[]): readonly string[] {
+export function filterByIpFamily(family: Family, addresses: readonly string[]): readonly string[] {
   return addresses.filter((address) => familyOf(address) === family);
 }
 
 /** Returns a rule that matches a set of items, or no rule if there are none, because nft rejects an empty set. */
-export function ruleFor(items: readonly string[], build: (set: string) => string): readonly string[] {
+export function buildSetMatchRule(items: readonly string[], build: (set: string) => string): readonly string[] {
   return items.length === 0 ? [] : [build(`{ ${[...new Set(items)].join(', ')} }`)];
 }
 
-export function hook(type: 'filter' | 'nat', name: string, priority: number): string {
+export function formatChainHook(type: 'filter' | 'nat', name: string, priority: number): string {
   return `type ${type} hook ${name} priority ${priority}; policy accept;`;
 }
 

@@ -6,15 +6,15 @@ import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import {
   sourcesOfNetwork,
   compilePolicy,
-  isGuarded,
+  mayNicHaveAclRules,
   type PolicySources,
 } from '../../api/policy/compile-policy.ts';
 import type { PolicyNic } from '../../api/policy/compiled-policy.ts';
-import { compileForwards, isServed } from '../../api/policy/forwards.ts';
+import { compileForwards, isForwardActive } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { NetworkPolicies } from './policies.ts';
 
-export interface PolicyWorld extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
+export interface PolicyPlanInputs extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
   readonly memberName: string;
   /** The forwards of all networks. `ports` also covers all networks. */
   readonly forwards: readonly NetworkForward[];
@@ -25,11 +25,11 @@ export interface PolicyWorld extends Omit<PolicySources, 'gateways' | 'nics' | '
 export function planPolicies(
   network: Network,
   local: readonly PolicyNic[],
-  world: PolicyWorld,
+  world: PolicyPlanInputs,
 ): NetworkPolicies | undefined {
   const sources = { ...world, ...sourcesOfNetwork(network) };
-  const served = world.forwards.filter((forward) => isServed(forward, network));
-  if (served.length === 0 && !local.some((nic) => isGuarded(nic, sources))) return undefined;
+  const served = world.forwards.filter((forward) => isForwardActive(forward, network));
+  if (served.length === 0 && !local.some((nic) => mayNicHaveAclRules(nic, sources))) return undefined;
   const localIds = new Set(local.map(({ id }) => id));
   const ports = world.ports.filter(({ spec }) => spec.network === network.metadata.name);
   const far = ports

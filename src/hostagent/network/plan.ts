@@ -1,16 +1,16 @@
 import {
-  hostPiece,
+  hostWideComponentPrefix,
   type NetworkHost,
   type NetworkObservation,
   type NetworkSpec,
   type NetworkStep,
-  type Piece,
+  type NetworkComponent,
 } from './driver.ts';
 
 /** Plans the removal of unwanted pieces, and then the creation of missing ones in dependency order. */
 export function planNetwork(
   network: NetworkSpec,
-  wanted: readonly Piece[],
+  wanted: readonly NetworkComponent[],
   { ownerUid, pieces }: Pick<NetworkObservation, 'ownerUid' | 'pieces'>,
 ): readonly NetworkStep[] {
   // The interface belongs to an earlier network with the same name, which the API no longer knows.
@@ -32,11 +32,11 @@ export function planNetworkRemoval(
 }
 
 function ownPieces(pieces: ReadonlyMap<string, string>): readonly string[] {
-  return [...pieces.keys()].filter((id) => !id.startsWith(hostPiece));
+  return [...pieces.keys()].filter((id) => !id.startsWith(hostWideComponentPrefix));
 }
 
 /** Rewrites the DHCP entry and rules of every NIC, because its addresses may have changed, and an unchanged step is cheap. */
-export function planHosts(
+export function planNicDhcpAndRules(
   network: NetworkSpec,
   wanted: readonly NetworkHost[],
   { hostIds }: Pick<NetworkObservation, 'hostIds'>,

@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkForwards } from '../../api/generated/resources.ts';
-import { isGuarded } from '../../api/policy/compile-policy.ts';
+import { mayNicHaveAclRules } from '../../api/policy/compile-policy.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
@@ -87,7 +87,7 @@ export function createPolicyReconciler(
     } catch (error) {
       // Guarded NICs then fail closed, and the network's other NICs keep working.
       const sources = { acls: acls.list(), networkAcls: network.spec.acls ?? [] };
-      if (!isHostError(error, 'NotSupported') || (plugged && isGuarded(plugged, sources))) throw error;
+      if (!isHostError(error, 'NotSupported') || (plugged && mayNicHaveAclRules(plugged, sources))) throw error;
       events.record(network, 'Warning', 'Failed', describeError(error));
     }
   };

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { replaceFile } from '../../base/replace-file.ts';
 import { runAll } from '../../base/run-all.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
-import { keptTablesOf } from '../drift/kept-tables.ts';
+import { enforcedNftTablesOf } from '../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import type { NetworkRef, RenderedText } from './driver.ts';
-import { isOwnedByOtherNetwork, markOf } from './network-mark.ts';
+import { isOwnedByOtherNetwork, networkOwnerCommentOf } from './network-mark.ts';
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Restricts what each instance may send. The rules are kept in files, to be loaded when an interface appears. */
@@ -47,7 +47,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
   const pathOf = (id: string): string => join(directory, id);
   const runNft = (text: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> =>
     commands.run({ program: 'nft', args: [...options, '-f', '-'], input: { kind: 'text', text } }, signal);
-  const tables = keptTablesOf(commands);
+  const tables = enforcedNftTablesOf(commands);
   const kernel = { isKnownGood: false };
 
   /** Maps each link to the bridge that it is a port of. */
@@ -65,7 +65,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
   return {
     put: (network, id, rules, signal) =>
       turns.take(pathOf(id), signal, async () => {
-        const text = `${markOf(network)}\n${rules.text}`;
+        const text = `${networkOwnerCommentOf(network)}\n${rules.text}`;
         tables.keep(text, { isPending: true });
         if ((await readText(pathOf(id))) === text) return;
         await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -115,7 +115,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
 
     async isUnfiltered(network, id) {
       const text = await readText(pathOf(id));
-      return text.startsWith(`${markOf(network)}\n`) && !text.includes('policy drop;');
+      return text.startsWith(`${networkOwnerCommentOf(network)}\n`) && !text.includes('policy drop;');
     },
     async list(network, known) {
       const ids = new Set(known);
@@ -123,7 +123,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
       for (const id of (await listDirectory(directory)).filter(
         (name) => /^\w+$/.test(name) && !ids.has(name),
       ))
-        if ((await readText(pathOf(id))).startsWith(`${markOf(network)}\n`)) ids.add(id);
+        if ((await readText(pathOf(id))).startsWith(`${networkOwnerCommentOf(network)}\n`)) ids.add(id);
       return [...ids];
     },
 

@@ -21,7 +21,7 @@ export function portTable(id: string): string {
 export type PortRates = Pick<NetworkHost, 'egressRate' | 'ingressRate' | 'priority'>;
 
 /** Returns the rules for an unfiltered NIC: only rate limits and priority. Any earlier filter rules are removed. */
-export function buildOpenPort(id: string, rates: PortRates = {}): RenderedText {
+export function buildUnfilteredPortRules(id: string, rates: PortRates = {}): RenderedText {
   if ((rates.egressRate ?? rates.ingressRate ?? rates.priority) === undefined)
     return { text: removePortRules(id), digest: '' };
   return sign((digest) => render(id, [], 'accept', rates, digest));
@@ -72,7 +72,7 @@ function routeLines(subnet: string): readonly string[] {
 const burstSeconds = 0.1;
 const leastBurstBytes = 65_536;
 
-export function limitLines(rate: number | undefined): readonly string[] {
+export function buildRateLimitRules(rate: number | undefined): readonly string[] {
   if (rate === undefined) return [];
   const burst = Math.max(leastBurstBytes, Math.round(rate * burstSeconds));
   return [`limit rate over ${Math.round(rate)} bytes/second burst ${burst} bytes drop`];
@@ -92,14 +92,14 @@ function render(
       ? ''
       : `  chain output {
     type filter hook egress device "${id}" priority filter; policy accept;
-${indent(limitLines(ingressRate))}  }
+${indent(buildRateLimitRules(ingressRate))}  }
 `;
   return `${removePortRules(id)}table netdev ${portTable(id)} {
   chain ${digestChainPrefix}${digest} {
   }
   chain input {
     type filter hook ingress device "${id}" priority filter; policy ${otherwise};
-${indent([...limitLines(egressRate), ...marking, ...lines])}  }
+${indent([...buildRateLimitRules(egressRate), ...marking, ...lines])}  }
 ${toInstance}}
 `;
 }

@@ -39,10 +39,10 @@ export function portScriptCommand(portsDirectory: string, id: string, pid?: stri
  * Returns the path of the undo script that the port script may write, and that removes itself after running. It runs when
  * the NIC is unplugged, and when a container exits. In that case, `$1` is the path of its network namespace.
  */
-export function portUndoOf(portsDirectory: string, id: string): string {
+export function portUndoScriptPathOf(portsDirectory: string, id: string): string {
   return join(portsDirectory, `${id}.down`);
 }
 
 export function portUndoCommand(portsDirectory: string, id: string): Command {
-  return { program: 'sh', args: ['-c', '[ ! -e "$0" ] || . "$0"', portUndoOf(portsDirectory, id)] };
+  return { program: 'sh', args: ['-c', '[ ! -e "$0" ] || . "$0"', portUndoScriptPathOf(portsDirectory, id)] };
 }

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { physicalName } from '../../api/network/ovn.ts';
+import { physicalNetworkName } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import { expectExit } from '../exec/service.ts';
 import type { TlsFiles } from './credentials.ts';
-import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools, serviceOf } from './daemons.ts';
-import { findHostDaemon, formatMarks, integrationBridge, type Switch } from './open-switch.ts';
+import { sendControlCommand, findDaemon, ensureDaemon, stopDaemon, type OvnTools, serviceOf } from './daemons.ts';
+import { findHostDaemon, formatExternalIds, integrationBridge, type Switch } from './open-switch.ts';
 
 export interface DesiredChassis {
   readonly memberName: string;
@@ -64,7 +64,7 @@ export async function reconcileChassis(
       ],
     ];
     await vswitch.change(
-      [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatMarks(wanted)]],
+      [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatExternalIds(wanted)]],
       signal,
     );
     // Resets the host's ovn-controller, which would otherwise mistake recreated databases for stale copies of the old ones.
@@ -94,13 +94,13 @@ export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: Ab
   // On `exit`, ovn-controller removes its chassis from the database. That may be unreachable, so the wait is short.
   if ((await findDaemon(tools, 'controller')) !== undefined) {
     await expectExit(serviceOf(tools, 'controller'));
-    await control(tools, 'controller', ['exit'], signal).catch(() => signal.throwIfAborted());
+    await sendControlCommand(tools, 'controller', ['exit'], signal).catch(() => signal.throwIfAborted());
     for (let left = 10; left > 0 && (await findDaemon(tools, 'controller')) !== undefined; left -= 1)
       await tools.clock.sleep(100, signal);
   }
   await stopDaemon(tools, 'controller', signal);
   const marks = await readMarks(vswitch, signal);
-  const mappings = ['set', 'Open_vSwitch', '.', ...formatMarks({ [mappingsMark]: mergeMappings(marks, []) })];
+  const mappings = ['set', 'Open_vSwitch', '.', ...formatExternalIds({ [mappingsMark]: mergeMappings(marks, []) })];
   const own = [
     ['del-ssl'],
     ...(vswitch.isHosts
@@ -129,6 +129,6 @@ async function readMarks(vswitch: Switch, signal: AbortSignal): Promise<Readonly
 function mergeMappings(marks: ReadonlyMap<string, string>, own: readonly string[]): string {
   const others = (marks.get(mappingsMark) ?? '')
     .split(',')
-    .filter((one) => one !== '' && !one.startsWith(physicalName('')));
+    .filter((one) => one !== '' && !one.startsWith(physicalNetworkName('')));
   return [...others, ...own].join();
 }

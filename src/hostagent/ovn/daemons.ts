@@ -40,7 +40,7 @@ export async function ensureDaemon(tools: OvnTools, daemon: Daemon, signal: Abor
   if (pid !== undefined && (await readText(file('started'))) === wanted) {
     if (((await stat(file('log')).catch(() => undefined))?.size ?? 0) > logBytes) {
       await rename(file('log'), file('log.1'));
-      await control(tools, name, ['vlog/reopen'], signal);
+      await sendControlCommand(tools, name, ['vlog/reopen'], signal);
     }
     return pid;
   }
@@ -71,7 +71,7 @@ export function serviceOf({ directory }: OvnTools, name: string): Service {
   return { program: name, pidFile, mark: `--pidfile=${pidFile}` };
 }
 
-export async function control(
+export async function sendControlCommand(
   tools: OvnTools,
   name: string,
   words: readonly string[],

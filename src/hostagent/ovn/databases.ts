@@ -7,7 +7,7 @@ import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { readText } from '../exec/read-text.ts';
 import type { TlsFiles } from './credentials.ts';
-import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
+import { sendControlCommand, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { findSchema } from './open-switch.ts';
 
 export interface DesiredDatabase {
@@ -75,7 +75,7 @@ async function reconcileServer(
   const status = await readStatus(tools, database, signal);
   const gone = status.servers.find((address) => retired.includes(address) && address !== own.address);
   if (status.isLeader && gone !== undefined)
-    await control(tools, database, ['cluster/kick', schema, formatRemote(gone, raftPort)], signal);
+    await sendControlCommand(tools, database, ['cluster/kick', schema, formatRemote(gone, raftPort)], signal);
   return status;
 }
 
@@ -147,7 +147,7 @@ async function leave(tools: OvnTools, database: OvnDatabase, signal: AbortSignal
   const { clock } = tools;
   const { isConnected, servers } = await readStatus(tools, database, signal);
   if (!isConnected || servers.length < 2) return;
-  await control(tools, database, ['cluster/leave', ovnDatabases[database].schema], signal);
+  await sendControlCommand(tools, database, ['cluster/leave', ovnDatabases[database].schema], signal);
   const untilMs = clock.monotonicMs() + leaveMs;
   while (clock.monotonicMs() < untilMs && !(await readStatus(tools, database, signal)).hasLeft)
     await clock.sleep(200, signal);
@@ -155,7 +155,7 @@ async function leave(tools: OvnTools, database: OvnDatabase, signal: AbortSignal
 
 async function readStatus(tools: OvnTools, database: OvnDatabase, signal: AbortSignal): Promise<RaftStatus> {
   return parseRaftStatus(
-    await control(tools, database, ['cluster/status', ovnDatabases[database].schema], signal),
+    await sendControlCommand(tools, database, ['cluster/status', ovnDatabases[database].schema], signal),
   );
 }
 

@@ -1,11 +1,11 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { type ExpectationGroup, expectSysctl } from '../drift/expectation.ts';
-import { keptTablesOf } from '../drift/kept-tables.ts';
+import { enforcedNftTablesOf } from '../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
 
 /** Returns shell lines that keep the host itself from sending or receiving on an interface. */
-export function silenceLines(name: string): readonly string[] {
+export function hostIsolationLines(name: string): readonly string[] {
   return [
     `[ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/${name}/disable_ipv6`,
     `echo 1 >/proc/sys/net/ipv4/conf/${name}/rp_filter`,
@@ -13,8 +13,8 @@ export function silenceLines(name: string): readonly string[] {
   ];
 }
 
-/** Returns what `silenceLines` has set. */
-export function expectUnaddressed(name: string): ExpectationGroup {
+/** Returns what `hostIsolationLines` has set. */
+export function expectHostIsolation(name: string): ExpectationGroup {
   return [
     expectSysctl(name, 'ipv6', 'disable_ipv6', 1),
     expectSysctl(name, 'ipv4', 'rp_filter', 1),
@@ -23,17 +23,17 @@ export function expectUnaddressed(name: string): ExpectationGroup {
 }
 
 /** Returns whether the table's version is loaded. If so, it is kept from now on. */
-export function keepIfLoaded(
+export function enforceTableIfLoaded(
   commands: CommandRunner,
   tables: ReadonlyMap<string, string>,
   table: Table,
 ): boolean {
   const isLoaded = tables.get(table.name) === table.digest;
-  if (isLoaded) keptTablesOf(commands).keep(table.text);
+  if (isLoaded) enforcedNftTablesOf(commands).keep(table.text);
   return isLoaded;
 }
 
-export async function runLines(
+export async function runShellLines(
   commands: CommandRunner,
   lines: readonly string[],
   signal: AbortSignal,

@@ -16,10 +16,10 @@ export interface Switch {
   /** Runs these ovs-vsctl commands in one transaction. */
   change(commands: readonly (readonly string[])[], signal: AbortSignal): Promise<string>;
   /** Returns the name and external_ids of each row in the table. */
-  list(table: 'Bridge' | 'Open_vSwitch' | 'Port', signal: AbortSignal): Promise<readonly MarkedRow[]>;
+  list(table: 'Bridge' | 'Open_vSwitch' | 'Port', signal: AbortSignal): Promise<readonly RowWithExternalIds[]>;
 }
 
-export interface MarkedRow {
+export interface RowWithExternalIds {
   readonly name: string;
   readonly marks: ReadonlyMap<string, string>;
 }
@@ -109,6 +109,6 @@ function describe({ commands: runner }: OvnTools, facts: Omit<Switch, 'change' |
 }
 
 /** Formats external_ids for `set`. Values are quoted, because they contain colons and commas. */
-export function formatMarks(marks: Readonly<Record<string, string>>): readonly string[] {
+export function formatExternalIds(marks: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(marks).map(([key, value]) => `external_ids:${key}=${JSON.stringify(value)}`);
 }

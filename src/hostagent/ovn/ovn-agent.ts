@@ -5,7 +5,7 @@ import type { Network } from '../../api/generated/network.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { isOvn, listRemotes, ovnClientSecret, parseClientSecret } from '../../api/network/ovn.ts';
-import { parentOn } from '../../api/network/parent-network.ts';
+import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -140,7 +140,7 @@ function listUplinks(networks: Informer<Network>, memberName: string): readonly 
   return [...names].toSorted().flatMap((name) => {
     const uplink = networks.get(name);
     const parent =
-      uplink?.spec.type === 'bridge' ? networkInterfaceName(name) : uplink && parentOn(uplink, memberName);
+      uplink?.spec.type === 'bridge' ? networkInterfaceName(name) : uplink && parentInterfaceOn(uplink, memberName);
     return parent === undefined ? [] : [{ name, parent }];
   });
 }

@@ -1,12 +1,12 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { geneveBytes } from '../../api/defaults.ts';
+import { geneveOverheadBytes } from '../../api/defaults.ts';
 import type { MemberStatusOvn } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
-import { keptStateOf } from '../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../drift/enforced-host-state.ts';
 import { loadModule } from '../exec/load-module.ts';
 import { HostError } from '../exec/host-error.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
@@ -15,7 +15,7 @@ import { reconcileChassis, removeChassis, type DesiredChassis } from './chassis.
 import { findProgram } from '../exec/find-program.ts';
 import { findDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { removeDatabases } from './databases.ts';
-import { listTables, keepIfLoaded } from './host-network.ts';
+import { listTables, enforceTableIfLoaded } from './host-network.ts';
 import { HostSwitchWatch } from './host-switch-watch.ts';
 import {
   findHostSwitch,
@@ -24,11 +24,11 @@ import {
   switchDaemons,
   type Switch,
 } from './open-switch.ts';
-import { keepProbeBridge, probeBridge, removeProbeBridge } from './probe-bridge.ts';
+import { ensureProbeBridge, probeBridge, removeProbeBridge } from './probe-bridge.ts';
 import {
   buildTunnelRoute,
   buildTunnelGuard,
-  detourTable,
+  tunnelRedirectTable,
   guardTable,
   createTunnelRoute,
   tunnelBridge,
@@ -101,23 +101,23 @@ export class OvnHost {
       );
     }
     const guard = buildTunnelGuard(desired.tunnelAddresses);
-    if (!keepIfLoaded(commands, tables, guard)) await loadRules(commands, guard.text, signal);
+    if (!enforceTableIfLoaded(commands, tables, guard)) await loadRules(commands, guard.text, signal);
     // A missing guard table means that the host's nftables ruleset was flushed, so the ports' rules must be reloaded too.
     if (!tables.has(guard.name)) this.#guardsLoaded += 1;
     const isUserspace = vswitch.datapathType === 'netdev';
     if (isUserspace) {
-      const kept = keptStateOf(commands);
-      const isLoaded = keepIfLoaded(
+      const kept = enforcedHostStateOf(commands);
+      const isLoaded = enforceTableIfLoaded(
         commands,
         tables,
         buildTunnelRoute({ address, underlay }, links, vswitch),
       );
-      if (!isLoaded || kept.listMissing().has(detourTable)) {
-        await kept.auditAndSuspend(detourTable, signal);
+      if (!isLoaded || kept.listMissing().has(tunnelRedirectTable)) {
+        await kept.auditAndSuspend(tunnelRedirectTable, signal);
         await createTunnelRoute(tools, vswitch, { address, underlay }, signal);
       }
       const owner = { kind: 'Member', name: 'ovn' } as const;
-      kept.keep(detourTable, { owner, groups: expectTunnelRoute(address), version: address });
+      kept.keep(tunnelRedirectTable, { owner, groups: expectTunnelRoute(address), version: address });
       await kept.recheck(owner, signal);
     }
     const { working, mappings, problems } = await reconcileUplinks(
@@ -126,9 +126,9 @@ export class OvnHost {
       signal,
     );
     const chassis = await reconcileChassis(tools, vswitch, { ...desired, mappings }, signal);
-    const largestMtu = underlay.mtu - geneveBytes - (address.includes(':') ? 20 : 0);
+    const largestMtu = underlay.mtu - geneveOverheadBytes - (address.includes(':') ? 20 : 0);
     const messages = [...problems];
-    const probeAddress = await keepProbeBridge(
+    const probeAddress = await ensureProbeBridge(
       { commands, vswitch, link: links.get(probeBridge) },
       { ...desired, largestMtu },
       signal,
@@ -178,7 +178,7 @@ export class OvnHost {
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isAccessible(directory))) return;
-    for (const key of [detourTable, probeBridge]) await keptStateOf(commands).release(key);
+    for (const key of [tunnelRedirectTable, probeBridge]) await enforcedHostStateOf(commands).release(key);
     // The switch's interfaces outlive its daemons, so the switch is started temporarily to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });
@@ -192,7 +192,7 @@ export class OvnHost {
       await vswitch.change([['--if-exists', 'del-br', tunnelBridge]], signal);
     }
     for (const name of ['controller', ...switchDaemons]) await stopDaemon(tools, name, signal);
-    await loadRules(commands, dropTable(guardTable) + dropTable(detourTable), signal);
+    await loadRules(commands, dropTable(guardTable) + dropTable(tunnelRedirectTable), signal);
     await removeDatabases(tools, signal);
     await rm(directory, { recursive: true, force: true });
   }

@@ -4,10 +4,10 @@ import { isAccessible } from '../../base/is-accessible.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { expectAddress, expectLink, expectSysctl, expectUp } from '../drift/expectation.ts';
-import { keptStateOf } from '../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../drift/enforced-host-state.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import type { Link } from '../network/list-links.ts';
-import { runLines } from './host-network.ts';
+import { runShellLines } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
 export const probeBridge = 'muster_probes';
@@ -24,7 +24,7 @@ interface DesiredProbes {
 }
 
 /** Returns this member's address on the bridge, or undefined if it has none, as on a host without IPv6. */
-export async function keepProbeBridge(
+export async function ensureProbeBridge(
   {
     commands,
     vswitch,
@@ -33,7 +33,7 @@ export async function keepProbeBridge(
   desired: DesiredProbes,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const kept = keptStateOf(commands);
+  const kept = enforcedHostStateOf(commands);
   const mtu = desired.largestMtu + geneveOptionBytes;
   if (mtu < 1_280 || !(await isAccessible('/proc/sys/net/ipv6'))) return undefined;
   const address = canonicalIp(
@@ -55,7 +55,7 @@ export async function keepProbeBridge(
       ['set', 'Interface', probeBridge, `mtu_request=${mtu}`],
     ];
     await vswitch.change(bridge, signal);
-    await runLines(
+    await runShellLines(
       commands,
       settings.flatMap(({ fix }) => fix ?? []),
       signal,

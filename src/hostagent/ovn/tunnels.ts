@@ -8,23 +8,23 @@ import {
   expectUp,
 } from '../drift/expectation.ts';
 import { HostError } from '../exec/host-error.ts';
-import { families, ofFamily, ruleFor } from '../network/nft-words.ts';
+import { families, filterByIpFamily, buildSetMatchRule } from '../network/nft-words.ts';
 import { loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
 import type { OvnTools } from './daemons.ts';
 import {
   buildChain,
   buildTable,
-  runLines,
-  silenceLines,
+  runShellLines,
+  hostIsolationLines,
   type Table,
-  expectUnaddressed,
+  expectHostIsolation,
 } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
 // Network names contain no underscore, so these names cannot collide with one.
 export const guardTable = 'inet muster_ovn';
-export const detourTable = 'netdev muster_ovn';
+export const tunnelRedirectTable = 'netdev muster_ovn';
 export const tunnelBridge = 'muster_tunnels';
 const wire = 'muster_wire';
 const inner = { address: '169.254.60.82', hwaddr: '02:00:00:00:60:81' };
@@ -39,8 +39,8 @@ const wireSettings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter:
 export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   const chain = (name: string, priority: string, side: 'daddr' | 'saddr', match: string): string => {
     const rules = families.flatMap((family) =>
-      ruleFor(
-        ofFamily(family, tunnelAddresses),
+      buildSetMatchRule(
+        filterByIpFamily(family, tunnelAddresses),
         (set) => `udp dport ${genevePort} ${family} ${side} ${set} ${match} drop`,
       ),
     );
@@ -102,10 +102,10 @@ export async function createTunnelRoute(
     ],
     signal,
   );
-  await runLines(
+  await runShellLines(
     commands,
     [
-      ...[tunnelBridge, wire].flatMap(silenceLines),
+      ...[tunnelBridge, wire].flatMap(hostIsolationLines),
       ...wireSettings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
       `ip -4 addr flush dev ${tunnelBridge}`,
       `ip addr add ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
@@ -161,7 +161,7 @@ export function buildTunnelRoute(
 ): Table {
   const rewrite = `ether daddr set ${inner.hwaddr}`;
   return buildTable(
-    detourTable,
+    tunnelRedirectTable,
     [
       buildChain('arriving', 'ingress', underlay.ifname, [
         `meta pkttype host ip daddr ${address} udp dport ${genevePort} ${rewrite} fwd to "${wire}"`,
@@ -181,7 +181,7 @@ export function expectTunnelRoute(address: string): readonly ExpectationGroup[] 
   ];
   return [
     links.map((one) => ({ ...one, fix: undefined })),
-    [...expectUnaddressed(tunnelBridge), expectSysctl(wire, 'ipv6', 'disable_ipv6', 1)],
+    [...expectHostIsolation(tunnelBridge), expectSysctl(wire, 'ipv6', 'disable_ipv6', 1)],
     wireSettings.map(([name, value]) => expectSysctl(wire, 'ipv4', name, value)),
   ];
 }

@@ -1,11 +1,11 @@
-import { physicalName } from '../../api/network/ovn.ts';
+import { physicalNetworkName } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
-import { buildChain, buildTable, runLines, silenceLines, keepIfLoaded } from './host-network.ts';
-import { formatMarks, type MarkedRow, type Switch } from './open-switch.ts';
+import { buildChain, buildTable, runShellLines, hostIsolationLines, enforceTableIfLoaded } from './host-network.ts';
+import { formatExternalIds, type RowWithExternalIds, type Switch } from './open-switch.ts';
 
 export interface Uplink {
   /** The name of its Network. */
@@ -50,7 +50,7 @@ export async function reconcileUplinks(
       if (parent === undefined) throw new Error(`interface ${uplink.parent} not found`);
       const isOfSwitch = bridges.some(({ name }) => name === uplink.parent);
       if (!isOfSwitch) await connect(deps, bridgeOf(uplink), parent, signal);
-      report.mappings.push(`${physicalName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`);
+      report.mappings.push(`${physicalNetworkName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`);
       if (!isOfSwitch && !parent.flags.includes('LOWER_UP')) throw new Error(`${uplink.parent} has no link`);
       report.working.push(uplink.name);
     } catch (error) {
@@ -73,7 +73,7 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
   if (!isBridge) refuseUsed(parent);
   const isJoined = isBridge
     ? own?.master === parent.ifname
-    : keepIfLoaded(commands, tables, splice(bridge, own, parent));
+    : enforceTableIfLoaded(commands, tables, splice(bridge, own, parent));
   if (isJoined && own?.mtu === parent.mtu && own.flags.includes('UP')) return;
   // A high MAC address, because a Linux bridge without an explicit one adopts the lowest of its ports.
   const hwaddr = `fe:${(bridge.slice(2, 12).match(/../g) ?? []).join(':')}`;
@@ -85,7 +85,7 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
         'set',
         'Bridge',
         bridge,
-        ...formatMarks({ muster: isBridge ? 'bridged' : 'spliced', [parentMark]: parent.ifname }),
+        ...formatExternalIds({ muster: isBridge ? 'bridged' : 'spliced', [parentMark]: parent.ifname }),
       ],
       ['set', 'Interface', bridge, `mtu_request=${parent.mtu}`],
     ],
@@ -93,7 +93,7 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
   );
   const set = (...words: string[]) =>
     commands.run({ program: 'ip', args: ['link', 'set', 'dev', ...words] }, signal);
-  await runLines(commands, silenceLines(bridge), signal);
+  await runShellLines(commands, hostIsolationLines(bridge), signal);
   if (!isBridge) {
     await loadRules(
       commands,
@@ -113,7 +113,7 @@ async function takePort(
 ): Promise<void> {
   if (!links.has(bridge) || parent.master !== 'ovs-system') {
     refuseUsed(parent);
-    const marks = formatMarks({ muster: 'taken', [parentMark]: parent.ifname });
+    const marks = formatExternalIds({ muster: 'taken', [parentMark]: parent.ifname });
     await vswitch.change(
       [
         ['--may-exist', 'add-br', bridge],
@@ -150,7 +150,7 @@ function splice(bridge: string, own: Link | undefined, parent: Link) {
 
 async function removeBridge(
   { commands, vswitch, links }: UplinkDeps,
-  { name, marks }: MarkedRow,
+  { name, marks }: RowWithExternalIds,
   signal: AbortSignal,
 ): Promise<void> {
   const parent = marks.get(parentMark) ?? '';

@@ -1,5 +1,5 @@
 // A failover target asks this cluster every 10 seconds what it may take over.
-import { findFailoverTarget, parseFailoverScope, startsPath } from '../../api/link/failover.ts';
+import { findFailoverTarget, parseFailoverScope, startPermissionPath } from '../../api/link/failover.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { pause } from '../../runtime/backoff.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
@@ -15,7 +15,7 @@ export async function awaitFailoverTargets(
 ): Promise<string[]> {
   const armed = new Set(namespaces.flatMap((namespace) => findFailoverTarget(namespace) ?? []));
   const ask = async (heir: string): Promise<void> => {
-    const estate = await askLinked(heir, startsPath).then(parseFailoverScope, () => undefined);
+    const estate = await askLinked(heir, startPermissionPath).then(parseFailoverScope, () => undefined);
     if (estate?.namespaces.length === 0) armed.delete(heir);
   };
   const untilMs = clock.monotonicMs() + limitMs;

@@ -1,4 +1,4 @@
-import { findShutdown, shutdownHold } from '../../api/cluster/shutdown.ts';
+import { findShutdown, stoppedByShutdownCondition } from '../../api/cluster/shutdown.ts';
 import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
@@ -7,7 +7,7 @@ import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
-import { stopInTime } from '../../runtime/stop-in-time.ts';
+import { awaitWithAbortGracePeriod } from '../../runtime/await-with-abort-grace-period.ts';
 import { commitDraft, setAgentCondition } from '../agent-tools.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -28,7 +28,7 @@ const limitMs = 10_000;
  * Runs the agent's loops, except during the last steps of a cluster's shutdown. The loops would open the pools and start
  * Ceph again.
  */
-export async function runBetweenShutdowns(
+export async function runUnlessClusterShutdown(
   deps: HostAgentDeps,
   informers: Watched,
   runLoops: (until: AbortSignal) => Promise<void>,
@@ -46,7 +46,7 @@ export async function runBetweenShutdowns(
     });
     try {
       const work = runLoops(AbortSignal.any([signal, due.signal]));
-      await stopInTime(work, { ...deps, part: 'host agent' }, due.signal);
+      await awaitWithAbortGracePeriod(work, { ...deps, part: 'host agent' }, due.signal);
     } finally {
       unsubscribe();
     }
@@ -141,7 +141,7 @@ async function reportStopped(
         addresses: undefined,
       });
       for (const type of ['Running', 'Ready'])
-        setAgentCondition(draft, status, type, shutdownHold, deps.clock.now());
+        setAgentCondition(draft, status, type, stoppedByShutdownCondition, deps.clock.now());
       await commitDraft(deps, instances, stored, draft, deadline.signal);
     }
   } catch (error) {

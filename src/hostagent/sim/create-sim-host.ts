@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { createImageStore } from '../image/image-store.ts';
 import { createSimInstanceDriver } from '../instance/sim/sim-instance-driver.ts';
-import { createSimGuard } from '../lease/sim-guard.ts';
+import { createSimLeaseWatchdog } from '../lease/sim-guard.ts';
 import { renderBridge } from '../network/bridge/render-bridge.ts';
 import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
 import { migrateSimPools } from '../storage/sim/migrate-sim-pools.ts';
 import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import type { Host, HostDeps } from '../host.ts';
-import { makePlaces } from '../host-places.ts';
+import { createAgentDirectories } from '../host-agent-paths.ts';
 import { createSimVirtualAddress } from '../virtual-address/sim-virtual-address.ts';
 import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';
@@ -19,7 +19,7 @@ export async function createSimHost(
   store = openSimStore(path.join(dataDir, 'sim.json')),
 ): Promise<Host> {
   migrateSimPools(path.join(dataDir, 'sim.json'));
-  const places = await makePlaces(dataDir);
+  const places = await createAgentDirectories(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
   const instances = createSimInstanceDriver(store, clock);
@@ -37,6 +37,6 @@ export async function createSimHost(
     },
     networks: { bridge: createSimNetworkDriver(store, (spec) => renderBridge(spec, places.networks)) },
     instances,
-    guard: createSimGuard(clock, (name) => void instances.endInstance(name)),
+    guard: createSimLeaseWatchdog(clock, (name) => void instances.endInstance(name)),
   };
 }

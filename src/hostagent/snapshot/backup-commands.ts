@@ -1,7 +1,7 @@
 import { finished } from 'node:stream/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { keyInNamespaceOf, keyOf, parseKey } from '../../api/resource.ts';
 import { TenantText } from '../../api/tenant-text.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -23,7 +23,7 @@ export interface PendingCommand {
   readonly timeoutSeconds: number;
 }
 
-export interface BeforeResult {
+export interface PreBackupCommandResult {
   /** The "before" command has run and succeeded. */
   readonly hasRun?: true;
   /** Why the instance must not be captured. */
@@ -68,7 +68,7 @@ export class BackupCommands {
   }
 
   /** `runAfter` has to follow in any case. */
-  runBefore(name: string, instance: Instance, signal: AbortSignal): Promise<BeforeResult> {
+  runBefore(name: string, instance: Instance, signal: AbortSignal): Promise<PreBackupCommandResult> {
     const { events, instances, pending } = this.#deps;
     const settings = this.#readSettings(instance);
     const { before, after, continueOnError, timeoutSeconds = defaultTimeoutSeconds } = settings;
@@ -122,7 +122,7 @@ export class BackupCommands {
 
   #readSettings(instance: Instance) {
     return (
-      expandPresent(instance, (name) => this.#deps.profiles.get(keyInNamespaceOf(instance, name))).backup ??
+      expandWithExistingProfiles(instance, (name) => this.#deps.profiles.get(keyInNamespaceOf(instance, name))).backup ??
       {}
     );
   }

@@ -3,8 +3,8 @@ import { orAborted } from '../../base/or-aborted.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
-import type { GroupPart } from './freeze-writers.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
+import type { SnapshotGroupEntry } from './freeze-writers.ts';
 import { describeSnapshotJob } from './source-disk.ts';
 
 interface MemoryDeps extends HeldVolumeDeps {
@@ -15,7 +15,7 @@ interface MemoryDeps extends HeldVolumeDeps {
 /** Saves a VM's memory beside its disk for the duration of the copy. Fails unless the VM stays paused until the end. */
 export async function copyWithMemory(
   { disks, instances, placed }: MemoryDeps,
-  { stored, disk }: GroupPart,
+  { stored, disk }: SnapshotGroupEntry,
   copy: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {

@@ -5,8 +5,8 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 import type { OpenLinkedSource, RemoteSource } from '../transfer/remote-source.ts';
-import type { ForeignOrigin, VolumeSource } from '../transfer/volume-transfer.ts';
-import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { CrossClusterSnapshotSource, VolumeSource } from '../transfer/volume-transfer.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SnapshotOriginDeps } from './find-snapshot-origin.ts';
@@ -24,7 +24,7 @@ export async function findForeignOrigin(
   deps: ForeignDeps,
   snapshot: Snapshot,
   { volume }: SnapshotRef,
-): Promise<ForeignOrigin | undefined> {
+): Promise<CrossClusterSnapshotSource | undefined> {
   const { from } = snapshot.spec;
   if (from === undefined) return undefined;
   const { cluster = '', name, uid } = from;
@@ -55,7 +55,7 @@ async function findShape(
   { placed, records, volumeRecords, volumes }: ForeignDeps,
   snapshot: Snapshot,
   volume: string,
-): Promise<Pick<ForeignOrigin, 'isDisk' | 'sizeBytes'>> {
+): Promise<Pick<CrossClusterSnapshotSource, 'isDisk' | 'sizeBytes'>> {
   const { kind, name } = snapshot.spec.of;
   const key = keyInNamespaceOf(snapshot, name);
   if (kind === 'StorageVolume') {

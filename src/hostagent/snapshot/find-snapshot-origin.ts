@@ -1,6 +1,6 @@
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { DiskOrigin } from '../instance/disk/instance-disks.ts';
 import type { DiskRecord } from '../instance/instance-records.ts';
@@ -30,7 +30,7 @@ export async function findSnapshotOrigin(
   if (of.kind !== kind)
     return {
       reason: 'SnapshotNotFound',
-      message: `snapshot ${name} belongs to ${nameSource(of)}, which is not of kind ${kind}`,
+      message: `snapshot ${name} belongs to ${describeSnapshotSource(of)}, which is not of kind ${kind}`,
     };
   const place = locateSnapshot(snapshot);
   const { member, takenAt } = snapshot.status ?? {};

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -12,7 +12,7 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 import { describeSnapshotJob } from './source-disk.ts';
 
@@ -23,11 +23,11 @@ export interface FreezeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clock'> {
 }
 
 /** One snapshot of a group. */
-export interface GroupPart {
+export interface SnapshotGroupEntry {
   readonly stored: Snapshot;
   readonly place: SnapshotRef;
   readonly pool: string;
-  /** The name by which `StartGate` blocks starts on the disk. For a root disk, that is the instance's name on this host. */
+  /** The name by which `InstanceStartLock` blocks starts on the disk. For a root disk, that is the instance's name on this host. */
   readonly disk: string;
   /** Set for the root disk of an instance whose backup commands have to run. */
   readonly withCommands?: Instance | undefined;
@@ -39,8 +39,8 @@ export interface GroupPart {
  */
 export async function freezeWriters(
   deps: FreezeDeps,
-  parts: readonly GroupPart[],
-  work: (users: ReadonlyMap<GroupPart, readonly string[]>) => Promise<void>,
+  parts: readonly SnapshotGroupEntry[],
+  work: (users: ReadonlyMap<SnapshotGroupEntry, readonly string[]>) => Promise<void>,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, disks, instances } = deps;
@@ -49,9 +49,9 @@ export async function freezeWriters(
     stack.use(disks.gate.close(disk, describeSnapshotJob(stored))),
   );
   await orAborted(Promise.all(closures.map(({ settled }) => settled)), signal);
-  const users = new Map<GroupPart, readonly string[]>();
+  const users = new Map<SnapshotGroupEntry, readonly string[]>();
   for (const part of parts) users.set(part, await listUsers(deps, part, signal));
-  const sumDefaultsMs = (own: readonly GroupPart[]): number =>
+  const sumDefaultsMs = (own: readonly SnapshotGroupEntry[]): number =>
     own.reduce((sum, { stored }) => sum + findDefaultFreezeLimitMs(findOwner(deps, stored)), 0);
   const limitsMs = new Map<string, number>();
   for (const user of [...users.values()].flat())
@@ -72,9 +72,9 @@ export async function freezeWriters(
   return late.length === 0 && !closures.some((closure) => closure.wasPassed());
 }
 
-export async function hasRunningUser(
+export async function isUsedByRunningInstance(
   deps: FreezeDeps,
-  part: GroupPart,
+  part: SnapshotGroupEntry,
   signal: AbortSignal,
 ): Promise<boolean> {
   const [user] = await listUsers(deps, part, signal);
@@ -91,7 +91,7 @@ export function findOwner(
 
 async function listUsers(
   { instances }: FreezeDeps,
-  { stored, disk }: GroupPart,
+  { stored, disk }: SnapshotGroupEntry,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   return stored.spec.of.kind === 'Instance' ? [disk] : listVolumeUsers(instances, disk, signal);
@@ -101,7 +101,7 @@ function readLimitMs({ placed, profiles }: FreezeDeps, hostName: string): number
   const name = parseInstanceHostName(hostName);
   const instance = name && placed.get(formatKey(name));
   const expanded =
-    instance && expandPresent(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile)));
+    instance && expandWithExistingProfiles(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile)));
   const seconds = expanded?.snapshots?.freezeSeconds;
   return seconds === undefined ? undefined : seconds * 1_000;
 }

@@ -5,12 +5,12 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Host } from '../host.ts';
-import { describeMetadata } from '../image/describe-metadata.ts';
+import { buildMetadataTarball } from '../image/build-metadata-tarball.ts';
 import { publishSnapshot, type SnapshotContent } from '../image/publish-snapshot.ts';
-import { createKeptTemplates } from '../image/template/kept-templates.ts';
+import { createImageTemplateStore } from '../image/template/image-template-store.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
-import type { Packing } from '../storage/driver.ts';
+import type { ArchiveMode } from '../storage/driver.ts';
 import { findVolumePool } from '../storage/find-volume-pool.ts';
 import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
@@ -21,7 +21,7 @@ import { locateSnapshot } from './locate-snapshot.ts';
 export async function openSnapshotContent(
   { imageStore, places, storage }: Pick<Host, 'imageStore' | 'places' | 'storage'>,
   clusterApi: Pick<ClusterApi, 'get'>,
-  { snapshot, packing }: { readonly snapshot: Snapshot; readonly packing: Packing },
+  { snapshot, packing }: { readonly snapshot: Snapshot; readonly packing: ArchiveMode },
   signal: AbortSignal,
 ): Promise<SnapshotContent & { readonly idCount?: number | undefined }> {
   if (snapshot.spec.of.kind === 'StorageVolume')
@@ -49,7 +49,7 @@ export async function openSnapshotContent(
     images: { get: () => image },
     records,
     disks,
-    templates: createKeptTemplates(imageStore, places.records),
+    templates: createImageTemplateStore(imageStore, places.records),
   };
   const readIdCount = async (): Promise<number | undefined> => {
     const { volume } = locateSnapshot(snapshot) ?? {};
@@ -74,7 +74,7 @@ type PackSnapshot = NonNullable<Host['storage']['dir']['pack']>;
 async function openVolumeContent(
   host: Pick<Host, 'places' | 'storage'>,
   snapshot: Snapshot,
-  packing: Packing,
+  packing: ArchiveMode,
 ): Promise<SnapshotContent> {
   const description = `snapshot ${snapshot.metadata.name}`;
   const place = locateSnapshot(snapshot);
@@ -86,7 +86,7 @@ async function openVolumeContent(
   if (pack === undefined)
     throw new HostError('NotSupported', `packing ${description}: pool ${pool.name} has no files to pack`);
   const createdAtMs = Date.parse(snapshot.status?.takenAt ?? '');
-  const metadata = describeMetadata({ architecture: machine(), createdAtMs, properties: { description } });
+  const metadata = buildMetadataTarball({ architecture: machine(), createdAtMs, properties: { description } });
   return {
     description,
     metadata,

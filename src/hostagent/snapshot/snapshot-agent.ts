@@ -1,5 +1,5 @@
-import { type Capture, isTorn, tornMessage } from '../../api/capture/consistency.ts';
-import { readGroup } from '../../api/capture/with-volumes.ts';
+import { type Capture, isCaptureTorn, tornCaptureMessage } from '../../api/capture/consistency.ts';
+import { readSnapshotGroup } from '../../api/capture/with-volumes.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { totalmem } from 'node:os';
 import { findCondition, type ConditionText, isTrue } from '../../api/conditions.ts';
@@ -7,13 +7,13 @@ import { snapshots as resource } from '../../api/generated/resources.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
-import { readTakenMs } from '../../api/instance/incoming.ts';
+import { readSnapshotTimeMs } from '../../api/instance/incoming.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -25,17 +25,17 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
-import type { DiskSpace } from '../storage/space-for-disk.ts';
+import type { DiskSpace } from '../storage/file-system-size-for-disk-file.ts';
 import type { Trash } from '../trash/trash.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
-import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { refuseStateful } from './copy-with-memory.ts';
 import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
-import { describeSnapshotJob, findPool, isHeld, isLeaving, nameDisk } from './source-disk.ts';
+import { describeSnapshotJob, findPool, isSourceDiskHeld, isDiskBeingMoved, startLockKeyOfDisk } from './source-disk.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
@@ -120,7 +120,7 @@ async function keep(
     const mayHaveFailed = stored.spec.withVolumes === true && stored.status?.takenAt === undefined;
     return mayHaveFailed ? recheckUntilStalled(stored) : { recheckMs: resyncMs };
   }
-  if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
+  if (await isDiskBeingMoved(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
     if (findOwner(deps, stored)?.status?.swap !== undefined) return { recheckMs: trashRecheckMs };
     // A lost snapshot is not taken again, because the new snapshot would silently hold the disk's current content.
@@ -140,10 +140,10 @@ async function keep(
     await report(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
-  const disk = image === undefined ? await nameDisk(deps, stored, pool, place.volume, signal) : undefined;
+  const disk = image === undefined ? await startLockKeyOfDisk(deps, stored, pool, place.volume, signal) : undefined;
   if (stored.spec.stateful === true && image?.kind === 'image') throw refuseStateful();
   // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
-  if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
+  if (isSourceDiskHeld(deps, stored)) return { recheckMs: progressRecheckMs };
   const step = { action: 'createSnapshot', ...place, from: image } as const;
   const message =
     disk === undefined
@@ -207,7 +207,7 @@ function findSize(
   if (volume !== undefined) return contentSizeOf(volume.spec);
   const instance = placed.get(keyInNamespaceOf(snapshot, name));
   if (instance === undefined) return undefined;
-  const expanded = expandPresent(instance, (profile) => profiles.get(keyInNamespaceOf(snapshot, profile)));
+  const expanded = expandWithExistingProfiles(instance, (profile) => profiles.get(keyInNamespaceOf(snapshot, profile)));
   const { diskBytes, memoryBytes } = demandOf(expanded, totalmem());
   return diskBytes === 0
     ? undefined
@@ -236,17 +236,17 @@ async function remove(
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // A snapshot that is still being taken would appear in the pool after its object is gone.
   if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeSnapshotJob(stored))) {
-    if ((stored.spec.from ?? readGroup(stored)) === undefined) return { recheckMs: progressRecheckMs };
+    if ((stored.spec.from ?? readSnapshotGroup(stored)) === undefined) return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }
-  if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
+  if (await isDiskBeingMoved(deps, stored, place)) return { recheckMs: progressRecheckMs };
   // If this host has no record of the source disk, the disk is gone, and so are its snapshots.
   const pool = await findPool(deps, stored, place);
   if (pool === undefined && isBeingTakenUp(deps, stored)) return { recheckMs: progressRecheckMs };
   if (pool !== undefined && (await deps.disks.hasSnapshot(pool, place, signal))) {
     if (await deps.trash.awaits(stored, signal)) return { recheckMs: trashRecheckMs };
     // Read again, because the disk may have gone to the trash during these requests.
-    if (isHeld(deps, stored) || (await findPool(deps, stored, place)) === undefined)
+    if (isSourceDiskHeld(deps, stored) || (await findPool(deps, stored, place)) === undefined)
       return { recheckMs: progressRecheckMs };
     const doing = `deleting snapshot ${name}`;
     deps.disks.changeSnapshot(pool, { action: 'deleteSnapshot', ...place }, { doing, wake });
@@ -265,7 +265,7 @@ async function reportTaken(deps: SnapshotAgentDeps, stored: Snapshot, signal: Ab
   const isReported = status?.takenAt !== undefined;
   const found = isReported ? status.capture : isOwn ? deps.groups.conclude(stored) : spec.capture;
   if (found !== undefined && 'reason' in found) return report(deps, stored, found, signal);
-  const ready = { status: 'True', reason: 'Taken', message: isTorn(found) ? tornMessage : '' } as const;
+  const ready = { status: 'True', reason: 'Taken', message: isCaptureTorn(found) ? tornCaptureMessage : '' } as const;
   await report(deps, stored, ready, signal, found);
 }
 
@@ -281,7 +281,7 @@ async function report(
   const status = (draft.status ??= {});
   if (ready.status === 'True' && status.takenAt === undefined) {
     const { from, renamedFrom } = stored.spec;
-    status.takenAt = (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readTakenMs(stored, clock.now()));
+    status.takenAt = (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readSnapshotTimeMs(stored, clock.now()));
     status.sequence = renamedFrom?.sequence ?? Math.floor(clock.now());
     if (capture !== undefined) status.capture = { ...status.capture, ...capture };
   }

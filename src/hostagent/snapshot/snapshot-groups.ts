@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
-import { runsHooks } from '../../api/capture/build-capture.ts';
-import { type Capture, combineCaptures, tornMessage } from '../../api/capture/consistency.ts';
+import { runsBackupHooks } from '../../api/capture/build-capture.ts';
+import { type Capture, combineCaptures, tornCaptureMessage } from '../../api/capture/consistency.ts';
 import {
   isWritable,
   listWritableVolumes,
-  readGroup,
+  readSnapshotGroup,
   volumesRequestedCondition,
 } from '../../api/capture/with-volumes.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
@@ -19,23 +19,23 @@ import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import { type Writers, noWriters } from '../storage/driver.ts';
+import { type VolumeWriters, noWriters } from '../storage/driver.ts';
 import { copyWithMemory } from './copy-with-memory.ts';
-import { type GroupPart, findOwner } from './freeze-writers.ts';
+import { type SnapshotGroupEntry, findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import {
   describeSnapshotJob,
   findPool,
-  isHeld,
-  isLeaving,
-  nameDisk,
+  isSourceDiskHeld,
+  isDiskBeingMoved,
+  startLockKeyOfDisk,
   type SourceDiskDeps,
 } from './source-disk.ts';
-import { takeTogether, type TakeTogetherDeps, type GroupResult } from './take-together.ts';
+import { takeGroupSnapshot, type GroupSnapshotDeps, type GroupResult } from './take-group-snapshot.ts';
 
 type SnapshotGroupsDeps = SourceDiskDeps &
   Pick<AgentTools, 'events'> &
-  TakeTogetherDeps & {
+  GroupSnapshotDeps & {
     readonly instances: Pick<InstanceDriver, 'memory'>;
     readonly snapshots: Pick<Informer<Snapshot>, 'get'>;
     readonly disks: Pick<InstanceDisks, 'findProgress' | 'hasSnapshot' | 'isBusy' | 'takeSnapshots'>;
@@ -71,14 +71,14 @@ export class SnapshotGroups {
     if (ready?.reason === 'Failed') return failed(ready.message);
     const refusal = findCondition(stored.status, volumesRequestedCondition);
     if (refusal !== undefined) return failed(refusal.message);
-    const group = readGroup(stored);
+    const group = readSnapshotGroup(stored);
     if (group === undefined)
       return {
         status: 'False',
         reason: waitingForGroupReason,
         message: 'waiting for the list of its volumes',
       };
-    const parts: GroupPart[] = [];
+    const parts: SnapshotGroupEntry[] = [];
     if (!group.includes(stored.metadata.name))
       return failed('spec.group does not include the name of this snapshot');
     for (const name of this.#attempts.has(uidOf(stored)) ? [] : group) {
@@ -91,7 +91,7 @@ export class SnapshotGroups {
   }
 
   /** Takes a snapshot as a group of one, and returns the progress. A failure is thrown, and the next call retries. */
-  takeAlone(part: GroupPart, wake: () => void): string {
+  takeAlone(part: SnapshotGroupEntry, wake: () => void): string {
     const request = { doing: describeSnapshotJob(part.stored), wake };
     return this.#deps.disks.takeSnapshots([part.place.volume], request, async (takeOne, signal) => {
       for (const error of (await this.#take([part], takeOne, signal)).values()) throw error;
@@ -119,7 +119,7 @@ export class SnapshotGroups {
   }
 
   /** Returns a condition if the group cannot be taken with that snapshot, now or ever. */
-  async #prepare(own: Snapshot, name: string, signal: AbortSignal): Promise<ConditionText | GroupPart> {
+  async #prepare(own: Snapshot, name: string, signal: AbortSignal): Promise<ConditionText | SnapshotGroupEntry> {
     const deps = this.#deps;
     const message = `waiting until snapshot ${name} of its group can be taken on the same member`;
     const waiting = { status: 'False', reason: waitingForGroupReason, message } as const;
@@ -128,21 +128,21 @@ export class SnapshotGroups {
     if (stored === undefined || place === undefined || stored.metadata.deletionTimestamp !== undefined)
       return waiting;
     const { of } = stored.spec;
-    if (!isDeepStrictEqual(readGroup(stored), readGroup(own)))
+    if (!isDeepStrictEqual(readSnapshotGroup(stored), readSnapshotGroup(own)))
       return failed(`snapshot ${name} has another spec.group`);
     const pool = await findPool(deps, stored, place);
-    if (pool === undefined || (await isLeaving(deps, stored, place))) return waiting;
+    if (pool === undefined || (await isDiskBeingMoved(deps, stored, place))) return waiting;
     const hasFailed = findCondition(stored.status, readyCondition)?.reason === 'Failed';
     if (hasFailed || this.#attempts.has(uidOf(stored)) || (await deps.disks.hasSnapshot(pool, place, signal)))
       return failed(
         `its group was interrupted, and it cannot be taken at the same moment as snapshot ${name}`,
       );
-    const disk = await nameDisk(deps, stored, pool, place.volume, signal);
+    const disk = await startLockKeyOfDisk(deps, stored, pool, place.volume, signal);
     if (disk === undefined) return waiting;
     const instance = of.kind === 'Instance' ? deps.placed.get(keyInNamespaceOf(stored, of.name)) : undefined;
     if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeSnapshotJob(stored));
     const withCommands =
-      instance !== undefined && runsHooks(stored) && deps.commands.hasAny(instance) ? instance : undefined;
+      instance !== undefined && runsBackupHooks(stored) && deps.commands.hasAny(instance) ? instance : undefined;
     return { stored, place, pool, disk, withCommands };
   }
 
@@ -161,16 +161,16 @@ export class SnapshotGroups {
     return (await this.#deps.instances.observe(name, signal))?.isFrozen === true;
   }
 
-  #start(own: Snapshot, parts: readonly GroupPart[]): ConditionText {
+  #start(own: Snapshot, parts: readonly SnapshotGroupEntry[]): ConditionText {
     const deps = this.#deps;
     const doing = describeSnapshotJob(own);
     const volumes = parts.map(({ place }) => place.volume);
     if (new Set(volumes).size < volumes.length)
       return failed('spec.group has two snapshots of the same disk');
-    const busy = parts.find(({ stored, place }) => deps.disks.isBusy(place.volume) || isHeld(deps, stored));
+    const busy = parts.find(({ stored, place }) => deps.disks.isBusy(place.volume) || isSourceDiskHeld(deps, stored));
     if (busy !== undefined) return taking(`${doing}: waiting for other work on ${busy.stored.spec.of.name}`);
     const open = new Set(parts);
-    const fail = (part: GroupPart, message: string): void => {
+    const fail = (part: SnapshotGroupEntry, message: string): void => {
       if (open.delete(part) && this.#attempts.has(uidOf(part.stored)))
         this.#attempts.set(uidOf(part.stored), message);
     };
@@ -192,18 +192,18 @@ export class SnapshotGroups {
 
   /** Returns the errors of the snapshots that failed. */
   async #take(
-    parts: readonly GroupPart[],
+    parts: readonly SnapshotGroupEntry[],
     takeOne: TakeOne,
     signal: AbortSignal,
   ): Promise<GroupResult['failures']> {
     const deps = this.#deps;
-    const take = ({ pool, place }: GroupPart, writers: Writers): Promise<void> =>
+    const take = ({ pool, place }: SnapshotGroupEntry, writers: VolumeWriters): Promise<void> =>
       takeOne(pool, place, writers);
     const stateful = parts.find(({ stored }) => stored.spec.stateful === true);
     if (stateful !== undefined) await copyWithMemory(deps, stateful, () => take(stateful, noWriters), signal);
     const { consistency, failures }: GroupResult = stateful
       ? { consistency: 'Instant', failures: new Map() }
-      : await takeTogether(deps, parts, take, signal);
+      : await takeGroupSnapshot(deps, parts, take, signal);
     const whole = parts.find(({ stored }) => stored.spec.withVolumes === true);
     const all = new Map(failures);
     if (whole !== undefined && failures.size > 0) all.set(whole, [...failures.values()][0]);
@@ -222,7 +222,7 @@ export class SnapshotGroups {
           about,
           'Warning',
           'NotOneMoment',
-          `snapshot ${stored.metadata.name}: ${tornMessage}`,
+          `snapshot ${stored.metadata.name}: ${tornCaptureMessage}`,
         );
     }
     return all;
@@ -233,7 +233,7 @@ export class SnapshotGroups {
     const { of } = snapshot.spec;
     const instance = of.kind === 'Instance' ? placed.get(keyInNamespaceOf(snapshot, of.name)) : undefined;
     if (instance === undefined) return [];
-    const { devices } = expandPresent(instance, (name) => profiles.get(keyInNamespaceOf(instance, name)));
+    const { devices } = expandWithExistingProfiles(instance, (name) => profiles.get(keyInNamespaceOf(instance, name)));
     return listWritableVolumes(devices)
       .filter((name) => isWritable(volumes.get(keyInNamespaceOf(instance, name))))
       .filter((name) => !taken.some(({ spec }) => spec.of.kind === 'StorageVolume' && spec.of.name === name));

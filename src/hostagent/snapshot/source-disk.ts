@@ -6,7 +6,7 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
+import { isVolumeLockedByMove, type HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 
 /** The dependencies for finding a snapshot's source disk. */
@@ -19,35 +19,35 @@ export interface SourceDiskDeps extends HeldVolumeDeps {
 /**
  * Whether the disk is being moved. A change made here would be lost, so it is made on the member where the instance ends up.
  */
-export async function isLeaving(
+export async function isDiskBeingMoved(
   deps: SourceDiskDeps,
   stored: Snapshot,
   { volume }: SnapshotRef,
 ): Promise<boolean> {
   if (stored.spec.of.kind === 'StorageVolume')
-    return (await deps.volumeRecords.get(volume)) !== undefined && isHeld(deps, stored);
+    return (await deps.volumeRecords.get(volume)) !== undefined && isSourceDiskHeld(deps, stored);
   const record = await deps.records.get(volume);
   return (
     (typeof record === 'object' && record.move === 'leaving' && record.isDeleted !== true) ||
     (typeof record === 'object' && record.disk?.joined !== undefined) ||
-    isHeld(deps, stored)
+    isSourceDiskHeld(deps, stored)
   );
 }
 
-export function isHeld(
+export function isSourceDiskHeld(
   deps: SourceDiskDeps,
   { metadata: { namespace = 'default' }, spec: { of } }: Snapshot,
 ): boolean {
   const key = formatKey({ namespace, name: of.name });
-  if (of.kind === 'StorageVolume') return isVolumeHeld(deps, key);
+  if (of.kind === 'StorageVolume') return isVolumeLockedByMove(deps, key);
   const instance = deps.placed.get(key);
   return (
     instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldForHandover(instance)
   );
 }
 
-/** Returns the name by which `StartGate` blocks the start of instances that use the disk. */
-export async function nameDisk(
+/** Returns the name by which `InstanceStartLock` blocks the start of instances that use the disk. */
+export async function startLockKeyOfDisk(
   { disks }: SourceDiskDeps,
   { spec }: Snapshot,
   pool: string,

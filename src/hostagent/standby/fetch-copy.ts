@@ -5,7 +5,7 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { listCopiedDisks, type StandbyRound, nameRound } from '../../api/healing/standby.ts';
+import { listCopiedDisks, type StandbySync, nameStandbySync } from '../../api/healing/standby.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { type AgentTools, uidOf } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
@@ -14,9 +14,9 @@ import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
-import { nameSlot } from './name-slot.ts';
-import { listSlots } from './standby-bases.ts';
+import { endTransfer, readOffer, receiverTagOf } from '../transfer/volume-transfer.ts';
+import { nameStandbySlotVolume } from './name-standby-slot-volume.ts';
+import { listStandbySlotVolumes } from './standby-bases.ts';
 import { describeDisk, idOfRecord, type StandbyRecord } from './standby-records.ts';
 
 export interface FetchDeps extends AgentTools {
@@ -29,22 +29,22 @@ export interface FetchDeps extends AgentTools {
 interface Order {
   readonly stored: Instance;
   readonly disk: StandbyRecord;
-  readonly round: StandbyRound;
+  readonly round: StandbySync;
 }
 
 const baseTimeoutMs = 20_000;
 const baseRecheckMs = 500;
 
 /** Returns the tag prefix under which a source member keeps incremental transfer state for this member's standby copies. */
-export function tagStandby(memberName: string): string {
-  return tagReceiver(`standby ${memberName}`);
+export function standbyTagPrefixOf(memberName: string): string {
+  return receiverTagOf(`standby ${memberName}`);
 }
 
 /** Refreshes the standby copy from this round's snapshots. Two copies alternate, and the older one is overwritten. */
 export async function fetchCopy(
   deps: FetchDeps,
   stored: Instance,
-  round: StandbyRound,
+  round: StandbySync,
   signal: AbortSignal,
   report: ReportProgress,
 ): Promise<void> {
@@ -82,10 +82,10 @@ async function awaitBase(
 }
 
 /** Returns how the disks of a round were captured, once `fetchCopy` has succeeded. */
-export async function readCapture(
+export async function readCaptureMethod(
   { records }: FetchDeps,
   stored: Instance,
-  round: StandbyRound,
+  round: StandbySync,
 ): Promise<Capture> {
   const reads = listCopiedDisks(stored, round).map((disk) =>
     records.get(idOfRecord(describeDisk(stored, disk))),
@@ -109,12 +109,12 @@ async function fetchDisk(
   const { member = '' } = snapshot.status ?? {};
   using remote = deps.openRemoteSource(member, snapshots, snapshot);
   const { source } = remote;
-  const tagOf = (serial: number): string => `${tagStandby(deps.memberName)}${serial}s`;
+  const tagOf = (serial: number): string => `${standbyTagPrefixOf(deps.memberName)}${serial}s`;
   const offer = { ...(await readOffer(source, signal)), snapshots: [] };
-  const slot = { volume: nameSlot(disk, round.serial), tag: tagOf(round.serial) };
+  const slot = { volume: nameStandbySlotVolume(disk, round.serial), tag: tagOf(round.serial) };
   await disks.receive(
     disk.pool,
-    { ...slot, source, offer, bases: listSlots(disk, round.serial - 1), isChanging: false, isRepeated: true },
+    { ...slot, source, offer, bases: listStandbySlotVolumes(disk, round.serial - 1), isChanging: false, isRepeated: true },
     signal,
     (progress) => report(disk.kind === 'Instance' ? progress : `volume ${disk.name}, ${progress}`),
   );
@@ -127,7 +127,7 @@ async function fetchDisk(
   });
   if (round.serial > 1) await endTransfer(source, tagOf(round.serial - 1));
   // The source has kept the last stream of its move from here.
-  if (record?.leftAtMs !== undefined) await endTransfer(source, tagReceiver(member));
+  if (record?.leftAtMs !== undefined) await endTransfer(source, receiverTagOf(member));
 }
 
 async function requireSnapshot(
@@ -135,7 +135,7 @@ async function requireSnapshot(
   { stored, disk, round }: Order,
   signal: AbortSignal,
 ): Promise<Snapshot> {
-  const name = nameCapture(nameRound(round), disk);
+  const name = nameCapture(nameStandbySync(round), disk);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
   // Check what the snapshot is of, because any user in the namespace can create one with this name first. A custom volume that
   // became a root disk in this way would have no ID range of its own.

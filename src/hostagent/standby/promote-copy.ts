@@ -1,5 +1,5 @@
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { nameSlot, type StandbyDisk } from './name-slot.ts';
+import { nameStandbySlotVolume, type StandbyDisk } from './name-standby-slot-volume.ts';
 
 /**
  * Renames a standby copy to its original's name; the caller polls while that is under way. Returns `Missing` if there is no
@@ -12,7 +12,7 @@ export async function promoteCopy(
   signal: AbortSignal,
 ): Promise<'Done' | 'Missing' | 'UnderWay'> {
   const { pool, volume } = disk;
-  const slot = nameSlot(disk, serial);
+  const slot = nameStandbySlotVolume(disk, serial);
   if (disks.isBusy(slot)) return 'UnderWay';
   if ((await disks.find(pool, volume, signal)) !== undefined) return 'Done';
   if ((await disks.find(pool, slot, signal)) === undefined) return 'Missing';

@@ -4,7 +4,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
-import { isVolumeStillOwn } from '../volume/take-over-volume.ts';
+import { isVolumeStillPlacedHere } from '../volume/take-over-volume.ts';
 import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from '../volume/trash-stray-volume.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
@@ -35,7 +35,7 @@ export async function promoteVolume(
   const record = await records.get(volume);
   if (record !== undefined && record.arrivesWith === undefined && (record.epoch ?? 0) >= epoch)
     return undefined;
-  if (!(await isVolumeStillOwn(deps, stored, signal))) return underWay;
+  if (!(await isVolumeStillPlacedHere(deps, stored, signal))) return underWay;
   if (record !== undefined) {
     // A copy that stayed behind may be the stray of an earlier healing. That of an unfinished move is just removed.
     const mayBeStray = record.isMade && isLeftBehind(record, stored) && deps.trash.takesStrays();

@@ -9,10 +9,10 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, type Reconcile } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
-import type { Arrivals } from '../move/arrivals.ts';
+import type { IncomingMoveJobs } from '../move/arrivals.ts';
 import { endTransfer } from '../transfer/volume-transfer.ts';
-import { fetchCopy, tagStandby, type FetchDeps, readCapture } from './fetch-copy.ts';
-import { listSlots, mayComeBack } from './standby-bases.ts';
+import { fetchCopy, standbyTagPrefixOf, type FetchDeps, readCaptureMethod } from './fetch-copy.ts';
+import { listStandbySlotVolumes, mayReturnToFormerMember } from './standby-bases.ts';
 import { describeDisk, idOfRecord } from './standby-records.ts';
 
 interface StandbyDeps extends FetchDeps {
@@ -20,7 +20,7 @@ interface StandbyDeps extends FetchDeps {
   readonly standbys: Informer<Instance>;
   /** The instances that are placed here. */
   readonly placed: Pick<Informer<Instance>, 'get'>;
-  readonly fetches: Arrivals;
+  readonly fetches: IncomingMoveJobs;
   readonly wake: (key: string) => void;
 }
 
@@ -49,7 +49,7 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
       const { leftAtMs } = (await deps.records.get(id)) ?? {};
       if (
         leftAtMs !== undefined &&
-        mayComeBack(current, deps.memberName, Math.abs(deps.clock.now() - leftAtMs))
+        mayReturnToFormerMember(current, deps.memberName, Math.abs(deps.clock.now() - leftAtMs))
       )
         result = { recheckMs: keptRecheckMs };
       else if (!(await discard(deps, key, id, signal))) return { recheckMs: removalRecheckMs };
@@ -98,7 +98,7 @@ async function discard(deps: StandbyDeps, key: string, id: string, signal: Abort
   if (disk.leftAtMs !== undefined) await records.put(id, { ...disk, leftAtMs: undefined });
   // The removal of the former disk may have begun to keep it.
   if (disk.doneAt === undefined && disks.isBusy(disk.volume)) return false;
-  for (const slot of listSlots(disk, 0)) {
+  for (const slot of listStandbySlotVolumes(disk, 0)) {
     const removal = await disks.remove(slot, disk.pool, signal);
     if (removal === 'Unreachable')
       throw new HostError('Unavailable', `removing ${slot}: pool ${disk.pool} cannot be reached`);
@@ -113,7 +113,7 @@ async function discard(deps: StandbyDeps, key: string, id: string, signal: Abort
   );
   if (original?.status?.member !== undefined) {
     using remote = deps.openRemoteSource(original.status.member, resource, original);
-    await endTransfer(remote.source, tagStandby(deps.memberName));
+    await endTransfer(remote.source, standbyTagPrefixOf(deps.memberName));
   }
   return true;
 }
@@ -143,7 +143,7 @@ async function refresh(
   }
   const told =
     kind === 'done'
-      ? { member: memberName, pool, copy: { ...round, capture: await readCapture(deps, stored, round) } }
+      ? { member: memberName, pool, copy: { ...round, capture: await readCaptureMethod(deps, stored, round) } }
       : { ...standby, progress: undefined, message: `member ${memberName}: ${message}` };
   await commitStatus(deps, instances, stored, { standby: told }, signal);
   if (kind === 'done') return undefined;

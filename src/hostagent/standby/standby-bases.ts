@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { ownerOfVolume } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { StorageStep } from '../storage/driver.ts';
-import { type StandbyDisk, nameSlot } from './name-slot.ts';
+import { type StandbyDisk, nameStandbySlotVolume } from './name-standby-slot-volume.ts';
 import { type StandbyRecord, idOfRecord } from './standby-records.ts';
 
 export interface StandbyBases {
@@ -28,24 +28,24 @@ export function createStandbyBases(records: Pick<RecordStore<StandbyRecord>, 'ge
   return {
     async list(pool, volume) {
       const record = await find(pool, volume);
-      return record === undefined ? [] : listSlots(record, record.serial ?? firstSerial);
+      return record === undefined ? [] : listStandbySlotVolumes(record, record.serial ?? firstSerial);
     },
     async planKeeping(pool, volume) {
       const record = await find(pool, volume);
       return record?.leftAtMs === undefined
         ? []
-        : [{ action: 'keepBase', volume, to: nameSlot(record, firstSerial) }];
+        : [{ action: 'keepBase', volume, to: nameStandbySlotVolume(record, firstSerial) }];
     },
   };
 }
 
 /** Returns both volumes of a standby copy, beginning with the one of this round. */
-export function listSlots(disk: StandbyDisk, serial: number): readonly string[] {
-  return [nameSlot(disk, serial), nameSlot(disk, serial + 1)];
+export function listStandbySlotVolumes(disk: StandbyDisk, serial: number): readonly string[] {
+  return [nameStandbySlotVolume(disk, serial), nameStandbySlotVolume(disk, serial + 1)];
 }
 
 /** Whether the instance, or its next standby copy, may soon come to the member that it has left. */
-export function mayComeBack(instance: Instance | undefined, memberName: string, sinceMs: number): boolean {
+export function mayReturnToFormerMember(instance: Instance | undefined, memberName: string, sinceMs: number): boolean {
   const { evacuation, member, move, standby } = instance?.status ?? {};
   if (instance?.spec.standby === undefined || instance.metadata.deletionTimestamp !== undefined) return false;
   if (move?.from === memberName || move?.to === memberName) return true;

@@ -2,7 +2,7 @@ import type { Capture } from '../../api/capture/consistency.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { CopiedDisk } from '../../api/healing/standby.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
-import type { StandbyDisk } from './name-slot.ts';
+import type { StandbyDisk } from './name-standby-slot-volume.ts';
 
 /** This host's record of one disk of a standby copy. It is written before any of the disk's data. */
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {

@@ -35,10 +35,10 @@ truncate --no-create --size=">$2" -- "$1"
 sync -- "$1"
 losetup --noheadings --output NAME --associated "$1" | xargs -r -n 1 losetup --set-capacity
 `;
-export const growMs = 5 * 60_000;
+export const growTimeoutMs = 5 * 60_000;
 
 /** Returns the tags that `blkid` finds in a disk or file. Empty if it is missing or has no known signature. */
-export async function identify(
+export async function readBlkidTags(
   files: PoolFiles,
   path: string,
   signal: AbortSignal,
@@ -65,18 +65,18 @@ export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: Abor
       `creating pool ${pool.name}: this member has no ${pool.source}; ${advice}`,
     );
   }
-  const content = await findContent(files, pool.source, signal);
+  const content = await findDiskSignature(files, pool.source, signal);
   if (content !== undefined)
-    throw occupied(pool, content === unknownContent ? 'it is not empty' : `it contains ${content}`);
+    throw diskInUseError(pool, content === unknownContent ? 'it is not empty' : `it contains ${content}`);
 }
 
 /** Returns the type of a disk's content, such as ext4 or gpt, or undefined if it is blank. */
-export async function findContent(
+export async function findDiskSignature(
   files: PoolFiles,
   path: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const found = await identify(files, path, signal);
+  const found = await readBlkidTags(files, path, signal);
   const content = found.get('TYPE') ?? found.get('PTTYPE');
   if (content !== undefined) return content;
   // A disk without a known signature may still hold data.
@@ -90,7 +90,7 @@ export async function findContent(
 }
 
 /** Zeroes the start of a deleted pool's disk, so that `requireBlank` accepts it again. */
-export async function blankDisk(files: PoolFiles, device: string, signal: AbortSignal): Promise<void> {
+export async function zeroDiskHeader(files: PoolFiles, device: string, signal: AbortSignal): Promise<void> {
   const args = [
     'if=/dev/zero',
     `of=${device}`,
@@ -161,7 +161,7 @@ export async function growFile(
   signal: AbortSignal,
 ): Promise<void> {
   const had = Number(
-    await files.run('sh', ['-ec', growFileScript, 'grow', source, `${sizeBytes}`], signal, growMs),
+    await files.run('sh', ['-ec', growFileScript, 'grow', source, `${sizeBytes}`], signal, growTimeoutMs),
   );
   if (had > sizeBytes)
     throw new HostError(
@@ -170,7 +170,7 @@ export async function growFile(
     );
 }
 
-export function occupied({ name, source }: PoolRef, why: string): HostError {
+export function diskInUseError({ name, source }: PoolRef, why: string): HostError {
   const advice =
     'a disk that may be in use is never formatted; to free it, run "wipefs --all" and zero its first 4 MiB';
   return new HostError('InUse', `using ${source} for pool ${name}: ${why}; ${advice}`);

@@ -11,6 +11,6 @@ export function sumUsage(parts: readonly DiskUsage[]): number {
   return parts.reduce((sum, { ownBytes }) => sum + ownBytes, sharedBytes);
 }
 
-export function unshared(bytes: number): DiskUsage {
+export function exclusiveDiskUsage(bytes: number): DiskUsage {
   return { totalBytes: bytes, ownBytes: bytes };
 }

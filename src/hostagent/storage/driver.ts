@@ -1,9 +1,9 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { ReportProgress } from '../jobs.ts';
-import type { ForeignOrigin, Reception, TransferCall } from '../transfer/volume-transfer.ts';
-import type { DiskSpace } from './space-for-disk.ts';
-import type { TrackedSnapshot } from './tracked-snapshot.ts';
+import type { CrossClusterSnapshotSource, ReceiveVolumeRequest, TransferCall } from '../transfer/volume-transfer.ts';
+import type { DiskSpace } from './file-system-size-for-disk-file.ts';
+import type { ChangeTrackedSnapshot } from './change-tracked-snapshot.ts';
 
 /**
  * The interface of a storage backend. Drivers observe and act; `plan.ts` decides. Every access to a pool's disk is a
@@ -16,7 +16,7 @@ export interface StorageDriver {
   defaultSource(directory: string, pool: string): string;
 
   /** Reads the host, without side effects. Missing pieces are omitted. By default the result is current. */
-  observe(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<PoolObservation>;
+  observe(pool: PoolRef, signal: AbortSignal, freshness?: ListingFreshness): Promise<PoolObservation>;
 
   /** Measures the pool's underlying storage. */
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
@@ -28,17 +28,17 @@ export interface StorageDriver {
   apply(pool: PoolRef, step: StorageStep, signal: AbortSignal, report?: ReportProgress): Promise<void>;
 
   /** Serves one call of another member's `receive`, which may use another driver. */
-  send(pool: PoolRef, sending: Sending, signal: AbortSignal): AsyncIterable<Buffer>;
+  send(pool: PoolRef, sending: SendVolumeRequest, signal: AbortSignal): AsyncIterable<Buffer>;
 
   /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
-  receive(pool: PoolRef, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
+  receive(pool: PoolRef, reception: ReceiveVolumeRequest, signal: AbortSignal, report: ReportProgress): Promise<void>;
 
   /** Packs the root file system of a snapshot as a tarball, gzipped by default. Absent if the driver has no files. */
   readonly pack?: (
     pool: PoolRef,
     snapshot: SnapshotRef,
     signal: AbortSignal,
-    packing?: Packing,
+    packing?: ArchiveMode,
   ) => Promise<Readable>;
 
   /** Returns undefined if this pool cannot tell what has changed. */
@@ -46,9 +46,9 @@ export interface StorageDriver {
     pool: PoolRef,
     snapshot: SnapshotRef,
     signal: AbortSignal,
-  ) => Promise<TrackedSnapshot | undefined>;
+  ) => Promise<ChangeTrackedSnapshot | undefined>;
 
-  /** Undoes `TrackedSnapshot.keepBaseline`. Succeeds if the baseline or its volume is gone. */
+  /** Undoes `ChangeTrackedSnapshot.keepBaseline`. Succeeds if the baseline or its volume is gone. */
   readonly dropBaseline?: (
     pool: PoolRef,
     volume: string,
@@ -75,12 +75,12 @@ export interface StorageDriver {
 }
 
 /** With `recent`, a local pool may return its last listing, updated with this process's own changes. */
-export type Freshness = 'current' | 'recent';
+export type ListingFreshness = 'current' | 'recent';
 
 /** `stable` is uncompressed, and unchanged files give the same bytes each time, so that a backup can deduplicate them. */
-export type Packing = 'gzip' | 'stable';
+export type ArchiveMode = 'gzip' | 'stable';
 
-export interface Sending {
+export interface SendVolumeRequest {
   readonly volume: string;
   readonly call: TransferCall;
   readonly input?: Readable | undefined;
@@ -159,8 +159,8 @@ export type StorageStep =
   | ({
       readonly action: 'createSnapshot';
       /** The snapshot gets this content instead of the volume's, as if it had been taken elsewhere. */
-      readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | ForeignOrigin | undefined;
-      readonly writers?: Writers | undefined;
+      readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | CrossClusterSnapshotSource | undefined;
+      readonly writers?: VolumeWriters | undefined;
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
   /** Reverts the volume to the snapshot, which is kept. The volume must not be in use. */
@@ -173,7 +173,7 @@ export type StorageStep =
   | { readonly action: 'removeLeftovers' };
 
 /** The instances that write to a volume while its snapshot is taken. */
-export interface Writers {
+export interface VolumeWriters {
   /** They are running, so a driver without native snapshots should copy before it pauses them. */
   readonly wantsPrecopy: boolean;
   /**
@@ -184,7 +184,7 @@ export interface Writers {
 }
 
 /** For a volume that is not in use. */
-export const noWriters: Writers = { wantsPrecopy: false, pause: (work) => work() };
+export const noWriters: VolumeWriters = { wantsPrecopy: false, pause: (work) => work() };
 
 /**
  * If set, the former content is kept as a volume of this name, without snapshots, unless an earlier attempt has already

@@ -15,7 +15,7 @@ interface Disk {
  * Keeps a hung disk from blocking every worker of this host. The first caller waits for its own timeout, and later callers
  * then fail immediately for a while. Steps that are running on that disk, and may take long, are aborted.
  */
-export function guardStorageDriver(driver: StorageDriver, clock: Clock): StorageDriver {
+export function withHungDiskGuard(driver: StorageDriver, clock: Clock): StorageDriver {
   const disks = new Map<string, Disk>();
 
   function diskOf(pool: PoolRef): Disk {

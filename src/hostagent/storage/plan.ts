@@ -10,7 +10,7 @@ export function planPool(
 }
 
 /** Returns why a pool that was created is missing from its location, or undefined if it is there. */
-export function explainMissing(
+export function explainMissingPool(
   { name, source }: Pick<PoolRef, 'name' | 'source'>,
   { exists, occupant }: PoolObservation,
 ): string | undefined {
@@ -25,7 +25,7 @@ export function planVolumeRemoval(name: string, observed: PoolObservation): read
 }
 
 /** Returns the names of all volumes with any data in the pool, even if that is only a snapshot left by a deletion. */
-export function listTraces({ volumes, snapshots, inTransfer = [] }: PoolObservation): readonly string[] {
+export function listVolumesWithData({ volumes, snapshots, inTransfer = [] }: PoolObservation): readonly string[] {
   return [
     ...new Set([...volumes.map(({ name }) => name), ...snapshots.map(({ volume }) => volume), ...inTransfer]),
   ];

@@ -17,12 +17,12 @@ import type { PoolObservation, PoolRef, PoolSettings, PoolUsage, StorageDriver }
 import { locatePool, type LocatedPool, type StorageDrivers } from './locate-pool.ts';
 import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainUnavailable, refuseLockedPool } from './locked-pool.ts';
-import { explainMissing, listTraces, planPool } from './plan.ts';
+import { explainMissingPool, listVolumesWithData, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
-import { findPoolRole, waitsForGuests } from './shared/pool-role.ts';
+import { findPoolRole, deletionAwaitsOtherMembers } from './shared/pool-role.ts';
 import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
 import type { HostPaths } from '../host-paths.ts';
-import { guardSource, mayTouch } from './guard-source.ts';
+import { requireSymlinkSafeSource, isPoolSourceSafeToModify } from './require-symlink-safe-source.ts';
 import { measureShortage } from './shortage.ts';
 
 /** This host's record of a pool. Its source does not change with the object. */
@@ -67,12 +67,12 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     resource,
     informer: deps.pools,
     records: deps.records,
-    isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
+    isUsedHere: (stored) => deletionAwaitsOtherMembers(stored, deps.memberName),
     create: (stored, record, signal) => reconcilePool({ ...deps, opened }, stored, record, signal),
     async tearDown(name, record, signal) {
       if (!isSharedDriver(record.driver) && record.isBeingMade !== true)
         await refuseLockedPool(deps.encryption, { ...record, name }, signal);
-      if (!(await mayTouch(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
+      if (!(await isPoolSourceSafeToModify(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
         return deps.paths?.releasePool(name);
       const stored = deps.pools.get(name);
       const isCurrent = stored?.metadata.uid === record.uid;
@@ -93,7 +93,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
 
 /** Throws if the pool has volumes. Closing a pool does not check that, and would take the disks from orphaned instances. */
 async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
-  const [volume] = listTraces(await driver.observe(pool, signal));
+  const [volume] = listVolumesWithData(await driver.observe(pool, signal));
   if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${volume}`);
 }
 
@@ -142,7 +142,7 @@ async function reconcilePool(
     if (
       known !== undefined &&
       known.source !== source &&
-      (await mayTouch(deps.paths, locatePool(drivers, name, known), known, signal))
+      (await isPoolSourceSafeToModify(deps.paths, locatePool(drivers, name, known), known, signal))
     )
       await giveUpPlace(deps, name, known, signal);
     // Recorded before the first step, so that a crash cannot leave an untracked directory.
@@ -219,7 +219,7 @@ async function collectGarbage(
   const names = duty === 'guest' ? [] : observed.volumes.map(({ name }) => name);
   deps.onVolumes(
     pool.name,
-    duty === 'keeper' ? await findOrphans(deps, listTraces(observed), signal) : names,
+    duty === 'keeper' ? await findOrphans(deps, listVolumesWithData(observed), signal) : names,
   );
   if (duty === 'guest') return;
   for (const digest of observed.images) {
@@ -261,7 +261,7 @@ async function converge(
   signal: AbortSignal,
 ): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
-    await guardSource(paths, { driver, pool }, !isKnown, signal);
+    await requireSymlinkSafeSource(paths, { driver, pool }, !isKnown, signal);
     const observed = await (isMade
       ? findMade({ driver, pool }, beforeOpen, signal)
       : driver.observe(pool, signal));
@@ -295,7 +295,7 @@ async function findMade(
   await beforeOpen();
   await driver.apply(pool, { action: 'openPool' }, signal);
   const opened = await driver.observe(pool, signal);
-  const missing = explainMissing(pool, opened);
+  const missing = explainMissingPool(pool, opened);
   if (missing !== undefined) throw new HostError('Unavailable', missing);
   return opened;
 }

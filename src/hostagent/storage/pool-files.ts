@@ -6,7 +6,7 @@ import { diskProgram } from './disk-program.ts';
 import type { PoolRef } from './driver.ts';
 
 /** Muster's files at a pool's location. */
-export interface PoolPlace {
+export interface PoolDirectoryContents {
   /** The uid of the pool that was created there. */
   readonly mark?: string;
   /** The directories of volumes, unfinished copies and pending removals. */
@@ -15,7 +15,7 @@ export interface PoolPlace {
 
 /** Accesses pools' files through child processes. */
 export interface PoolFiles {
-  look(pool: PoolRef, signal: AbortSignal): Promise<PoolPlace>;
+  look(pool: PoolRef, signal: AbortSignal): Promise<PoolDirectoryContents>;
   /** Returns the program's output. */
   run(program: string, args: readonly string[], signal: AbortSignal, timeoutMs?: number): Promise<string>;
   /** Returns the names in a directory, or none if it does not exist. */
@@ -25,7 +25,7 @@ export interface PoolFiles {
   loadModule(name: KernelModule, signal: AbortSignal): Promise<ModuleState>;
 }
 
-export const markFile = '.muster-pool';
+export const poolMarkerFile = '.muster-pool';
 export const volumesDirectory = 'instances';
 
 export function volumesOf({ source }: PoolRef): string {
@@ -45,7 +45,7 @@ export function createPoolFiles(commands: CommandRunner, ledger?: string): PoolF
     async look(pool, signal) {
       const answer = await run(
         diskProgram,
-        ['look', join(pool.source, markFile), volumesOf(pool)].concat(ledger ?? []),
+        ['look', join(pool.source, poolMarkerFile), volumesOf(pool)].concat(ledger ?? []),
         signal,
       );
       const [mark = '', ...entries] = linesOf(answer);

@@ -2,14 +2,14 @@ import { join, dirname } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import type { IdMap } from '../id-map.ts';
 import type { PoolRef } from './driver.ts';
-import { markFile, volumesDirectory, volumesOf, type PoolFiles } from './pool-files.ts';
+import { poolMarkerFile, volumesDirectory, volumesOf, type PoolFiles } from './pool-files.ts';
 
 export interface PoolTools {
   readonly files: PoolFiles;
 }
 
 // This file holds the pool's UID while the pool is being created or removed, so that either can be resumed.
-const claimFile = `${markFile}.new`;
+const claimFile = `${poolMarkerFile}.new`;
 // A freshly formatted disk has this directory.
 const fileSystemsOwn = 'lost+found';
 
@@ -19,8 +19,8 @@ const claimScript = '[ -s "$1" ] || rm -f -- "$1"; set -C; printf %s "$2" >"$1" 
 // Renames the marker back to the claim first, so that an interrupted removal can be resumed.
 const removalScript = `
 cd -- "$1" || exit
-[ ! -e ${markFile} ] || mv ${markFile} ${claimFile} || exit
-[ ! -e ${volumesDirectory} ] || rmdir ${volumesDirectory} || { mv ${claimFile} ${markFile}; exit 1; }
+[ ! -e ${poolMarkerFile} ] || mv ${poolMarkerFile} ${claimFile} || exit
+[ ! -e ${volumesDirectory} ] || rmdir ${volumesDirectory} || { mv ${claimFile} ${poolMarkerFile}; exit 1; }
 rm -f ${claimFile}
 cd /
 [ "$2" != keep ] || exit 0
@@ -48,7 +48,7 @@ export async function createPool(
     );
   await claim(files, pool, signal);
   await files.run('mkdir', ['-p', '--', volumesOf(pool)], signal);
-  await letPass(files, pool, signal);
+  await allowDirectoryTraversal(files, pool, signal);
   const directories = ancestorsOf(volumesOf(pool));
   const owners = await files.run('stat', [`--format=${barrierFormat}`, '--', ...directories], signal);
   const someRoot = idMap.base + idMap.count - 1; // an ID that owns no directory
@@ -60,14 +60,14 @@ export async function createPool(
         `${barrier}; run "chmod o+x ${barrier}"`,
     );
   }
-  await files.run('mv', ['-T', '--', join(source, claimFile), join(source, markFile)], signal);
+  await files.run('mv', ['-T', '--', join(source, claimFile), join(source, poolMarkerFile)], signal);
 }
 
 /**
  * Each container's root is a different user, and must traverse these directories to reach its volume. Other users cannot
  * list them, and each volume's directory admits only its own root, because it may contain setuid files.
  */
-export async function letPass(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
+export async function allowDirectoryTraversal(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   await files.run('chmod', ['711', '--', pool.source, volumesOf(pool)], signal);
 }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { PoolUsage } from './driver.ts';
 
-export interface Release {
+export interface SpaceReleaseProbe {
   readonly clock: Clock;
   readonly measure: () => Promise<PoolUsage>;
   /** Absent if the backend does not say whether it is still freeing space, as a remote server does not. */
@@ -16,7 +16,7 @@ const stallMs = 120_000;
 
 /** The step `releaseSpace`: waits until the backend has finished, or until the usage has stopped falling. */
 export async function waitForRelease(
-  { clock, measure, isFreeing }: Release,
+  { clock, measure, isFreeing }: SpaceReleaseProbe,
   signal: AbortSignal,
 ): Promise<void> {
   let lowestBytes = Infinity;

@@ -3,16 +3,16 @@ import { gzipSync } from 'node:zlib';
 import { stallTimeoutMs } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { withRevert } from '../exec/revert.ts';
-import { readCommand } from '../exec/stream-command.ts';
+import { streamCommandOutput } from '../exec/stream-command.ts';
 import type { ReportProgress } from '../jobs.ts';
-import { receiveForeign } from '../transfer/foreign-snapshot.ts';
+import { receiveCrossClusterSnapshot } from '../transfer/foreign-snapshot.ts';
 import { withProgress } from '../transfer/transfer-progress.ts';
 import { keepTreeAsBase } from '../transfer/tree-bases.ts';
-import { auditTree } from './content/audit-tree.ts';
+import { scanCopyRequirements } from './content/scan-copy-requirements.ts';
 import { flushStep } from './content/flush-step.ts';
 import { measureTree } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
-import { collectSubvolumes, describeListingSubvolumes, encodeSubvolumes } from './content/subvolumes.ts';
+import { collectSubvolumes, buildListSubvolumesCommand, encodeSubvolumes } from './content/subvolumes.ts';
 import { trackCopy } from './content/track-copy.ts';
 import { diskProgram } from './disk-program.ts';
 import {
@@ -24,13 +24,13 @@ import {
   type VolumeSpec,
   noWriters,
 } from './driver.ts';
-import { fill } from './content/fill-tree.ts';
+import { populateVolumeTree } from './content/fill-tree.ts';
 import { readDirectoryHealth } from './health/directory-health.ts';
 import { packTree } from './content/pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
-import { createPool, deletePool, letPass } from './pool-place.ts';
+import { createPool, deletePool, allowDirectoryTraversal } from './pool-place.ts';
 import {
-  describeEntries,
+  classifyPoolEntries,
   findEntry,
   findLeftovers,
   inspectPool,
@@ -41,19 +41,19 @@ import {
   removeImages,
   removeLeftovers,
   requireRenameFits,
-  volumeOfPart,
-  withDraft,
+  volumeOfTemporaryEntry,
+  withTemporaryEntry,
 } from './content/tree-entries.ts';
 import {
   formatOwner,
   setTreeOwner,
   readIds,
-  readMark,
-  readOwned,
-  sharedIds,
-  workerOf,
+  readRecordedIdMap,
+  readTreeOwnership,
+  sharedVolumeIdMap,
+  fileAccessIdMapOf,
 } from './content/tree-owners.ts';
-import { allowanceOf, addReadPrivileges, rightsFor } from './content/tree-rights.ts';
+import { privilegeLimitOf, addReadPrivileges, copyPrivilegesFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
 
@@ -73,12 +73,12 @@ export function createTreeDriver(
     async pack(pool, snapshot, signal, packing) {
       const { entries } = await inspectPool(deps.files, pool, signal);
       const directory = findEntry(pool, entries, nameSnapshot(snapshot));
-      const tree = await readOwned(deps, directory, signal);
-      const rights = rightsFor(await auditTree(deps.files, tree, signal));
-      const listing = describeListingSubvolumes(directory);
+      const tree = await readTreeOwnership(deps, directory, signal);
+      const rights = copyPrivilegesFor(await scanCopyRequirements(deps.files, tree, signal));
+      const listing = buildListSubvolumesCommand(directory);
       const head =
         deps.trees.hasSubvolumes &&
-        encodeSubvolumes(await collectSubvolumes(readCommand(deps.sessions, listing, signal)));
+        encodeSubvolumes(await collectSubvolumes(streamCommandOutput(deps.sessions, listing, signal)));
       const archive = await packTree(deps.sessions, addReadPrivileges(tree, rights), signal, packing);
       if (head !== undefined) archive.unshift(packing === 'stable' ? head : gzipSync(head));
       return archive;
@@ -157,7 +157,7 @@ async function observe(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Pr
     return { exists: false, ...nothing, ...(mark === undefined ? {} : { occupant: mark }) };
   }
   await migratePool(deps, pool, signal);
-  const { volumes, ...others } = describeEntries(entries, (entry) => volumeOfPart(deps, entry));
+  const { volumes, ...others } = classifyPoolEntries(entries, (entry) => volumeOfTemporaryEntry(deps, entry));
   return {
     exists: true,
     ...others,
@@ -182,7 +182,7 @@ async function migratePool(
   if (passable.has(pool.uid)) return;
   try {
     await files.run('sh', ['-ec', closeVolumesScript, volumesOf(pool)], signal);
-    await letPass(files, pool, signal);
+    await allowDirectoryTraversal(files, pool, signal);
     passable.add(pool.uid);
   } catch (error) {
     // A read-only pool must stay readable. The next observation tries again.
@@ -215,12 +215,12 @@ async function createVolume(
   // A copy with fewer IDs than its original would lose file owners.
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
   const { count } =
-    origin === false ? sharedIds : await readMark(files, findEntry(pool, entries, origin), signal);
+    origin === false ? sharedVolumeIdMap : await readRecordedIdMap(files, findEntry(pool, entries, origin), signal);
   await withRevert(async (revert) => {
-    const own = isShared === true ? sharedIds : await ids.take(name, Math.max(idCount, count));
+    const own = isShared === true ? sharedVolumeIdMap : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
-    await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
-      await fill(deps, pool, { from, draft, own, entries, isForDisk: disk !== undefined }, report, signal);
+    await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
+      await populateVolumeTree(deps, pool, { from, draft, own, entries, isForDisk: disk !== undefined }, report, signal);
       signal.throwIfAborted();
       // The last step cannot be cancelled, only time out: aborted midway, it could leave a volume whose IDs were released.
       const { signal: unstoppable } = new AbortController();
@@ -247,7 +247,7 @@ async function createSnapshot(
   if (entries.includes(name)) return;
   const volume = findEntry(pool, entries, step.volume);
   const own = await readIds(deps, volume, signal);
-  await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
+  await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
     if (step.from === undefined) {
       const { writers = noWriters } = step;
       using _ = trackCopy(deps, { from: volume, to: draft }, report);
@@ -261,10 +261,10 @@ async function createSnapshot(
       if (sizeBytes !== undefined) await trees.limit(draft, sizeBytes, signal);
       const storedAs = trees.rootOf(own);
       await setTreeOwner(files, { base: storedAs }, draft, signal);
-      const tree = { directory: draft, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
+      const tree = { directory: draft, owner: storedAs, storedAs, ids: fileAccessIdMapOf(own, deps.idMap) };
       const origin = { ...step.from, source: withProgress(deps, source, report) };
-      const allowance = allowanceOf(own, own.base === 0 && origin.isTrusted === true);
-      await receiveForeign(
+      const allowance = privilegeLimitOf(own, own.base === 0 && origin.isTrusted === true);
+      await receiveCrossClusterSnapshot(
         deps,
         { draft: tree, allowance, hasSubvolumes: trees.hasSubvolumes },
         origin,
@@ -272,7 +272,7 @@ async function createSnapshot(
       );
       await setTreeOwner(files, own, draft, signal);
     } else {
-      await fill(deps, pool, { from: step.from, draft, own, entries }, report, signal);
+      await populateVolumeTree(deps, pool, { from: step.from, draft, own, entries }, report, signal);
       await setTreeOwner(files, own, draft, signal);
     }
     await files.run('mv', ['-T', '--', draft, join(volumesOf(pool), name)], signal);
@@ -291,7 +291,7 @@ async function restoreSnapshot(
   const { entries } = await inspectPool(files, pool, signal);
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
-  await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
+  await withTemporaryEntry(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
     const taken = await readIds(deps, snapshot, signal);
     // After a swap with the trash, the snapshot has the IDs of the former disk, which another container may get.
     const present = entries.includes(step.volume) ? await readIds(deps, volume, signal) : taken;
@@ -317,8 +317,8 @@ async function rebuildVolume(
   // An interrupted attempt may have renamed the volume already.
   const directory = findEntry(pool, entries, entries.includes(volume) ? volume : (keepAs ?? volume));
   const own = await readIds(deps, directory, signal);
-  await withDraft(deps, pool, { name: volume, entries }, signal, async (draft) => {
-    await fill(deps, pool, { from, draft, own, entries }, report, signal);
+  await withTemporaryEntry(deps, pool, { name: volume, entries }, signal, async (draft) => {
+    await populateVolumeTree(deps, pool, { from, draft, own, entries }, report, signal);
     await setTreeOwner(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume, keepAs, entries }, signal);
   });
@@ -358,7 +358,7 @@ async function deleteVolume(
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await inspectPool(deps.files, pool, signal);
-  for (const entry of entries.filter((one) => volumeOfPart(deps, one) === name)) {
+  for (const entry of entries.filter((one) => volumeOfTemporaryEntry(deps, one) === name)) {
     await deps.trees.remove(join(volumesOf(pool), entry), signal);
   }
   const snapshots = entries.filter((entry) => parseSnapshot(entry)?.volume === name);

@@ -1,21 +1,21 @@
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { FillOrder } from '../../api/instance/adoption.ts';
+import type { DiskFillQuery } from '../../api/instance/adoption.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Command } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { feedCommand, readCommand } from '../exec/stream-command.ts';
+import { runWithStreamedInput, streamCommandOutput } from '../exec/stream-command.ts';
 import type { ReportProgress } from '../jobs.ts';
-import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
-import { requireAdoptable } from '../storage/content/audit-tree.ts';
+import { asContainerRoot, type OwnedTree } from '../storage/content/as-container-root.ts';
+import { requireAdoptable } from '../storage/content/scan-copy-requirements.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
-import { readOwned, sharedIds, workerOf, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { readTreeOwnership, sharedVolumeIdMap, fileAccessIdMapOf, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
-import { borrowedDirectory, showWithoutLinks, withBorrowed } from '../storage/disk-program.ts';
+import { foreignMountDirectory, withIdmappedMountNoSymlinks, withForeignNamespaceMount } from '../storage/disk-program.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
-import { describeReceivingBlocks, describeSendingBlocks } from './sync-blocks.ts';
-import { describeIndexing, describeSending, indexFile, markChanged, pullFiles } from './sync-files.ts';
+import { buildReceiveBlocksCommand, buildSendBlocksCommand } from './sync-blocks.ts';
+import { buildFileIndexCommand, buildSendFilesCommand, indexFile, touchChangedFiles, pullFiles } from './sync-files.ts';
 import { withProgress } from './transfer-progress.ts';
 import type { TransferCall, VolumeSource } from './volume-transfer.ts';
 
@@ -24,14 +24,14 @@ export interface FillDeps extends OwnerTools {
   readonly sessions: SessionRunner;
 }
 
-export interface Filling extends FillOrder {
+export interface DirectoryCopyRequest extends DiskFillQuery {
   /** The root file system of an unused volume. */
   readonly rootfs: string;
   /** Copy only a VM's disk file, which has the same name in LXD. */
   readonly isDisk: boolean;
 }
 
-const borrowedRootfs = join(borrowedDirectory, 'rootfs');
+const borrowedRootfs = join(foreignMountDirectory, 'rootfs');
 
 // Reflinks the files with cp, and leaves the rest to rsync. Files marked as changed look older, so cp replaces them.
 const shareFilesScript = `
@@ -58,16 +58,16 @@ rm -f next.img
  */
 export async function fillFromDirectory(
   deps: FillDeps,
-  filling: Filling,
+  filling: DirectoryCopyRequest,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const draft = await readOwned(deps, dirname(filling.rootfs), signal);
+  const draft = await readTreeOwnership(deps, dirname(filling.rootfs), signal);
   const source = withProgress(
     deps,
     (call, until, input) => {
-      const command = withBorrowed(filling, describeCall(deps, filling, call));
-      return readCommand(deps.sessions, { ...command, doing: `reading ${filling.directory}` }, until, input);
+      const command = withForeignNamespaceMount(filling, describeCall(deps, filling, call));
+      return streamCommandOutput(deps.sessions, { ...command, doing: `reading ${filling.directory}` }, until, input);
     },
     report,
   );
@@ -78,7 +78,7 @@ export async function fillFromDirectory(
 }
 
 interface Work {
-  readonly filling: Filling;
+  readonly filling: DirectoryCopyRequest;
   readonly draft: OwnedTree;
   readonly source: VolumeSource;
 }
@@ -86,9 +86,9 @@ interface Work {
 async function fillDisk(deps: FillDeps, work: Work, signal: AbortSignal): Promise<boolean> {
   const device = await findRawDevice(work.filling.rootfs);
   if (device === undefined && (await share(deps, work, shareDiskScript, signal))) return true;
-  await feedCommand(
+  await runWithStreamedInput(
     deps.sessions,
-    describeReceivingBlocks(work.draft, device),
+    buildReceiveBlocksCommand(work.draft, device),
     (output, until) => work.source({ kind: 'blocks', snapshot: undefined }, until, output),
     signal,
   );
@@ -106,7 +106,7 @@ async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promi
   // Snapshots are compared by content, and identical files stay untouched, so that the copies share what the
   // originals share.
   if (filling.pass === 'snapshot') await forgetIndex();
-  else await markChanged(sessions, { draft, source, isChanging }, signal);
+  else await touchChangedFiles(sessions, { draft, source, isChanging }, signal);
   const isShared = await share(deps, work, shareFilesScript, signal);
   const call = {
     kind: 'files',
@@ -126,37 +126,37 @@ async function share(
   script: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const copy = asRootOf(draft, ['sh', '-c', script, 'share', filling.rootfs]);
-  const shown = withBorrowed(filling, showWithoutLinks(copy, borrowedRootfs, filling, draft.ids));
+  const copy = asContainerRoot(draft, ['sh', '-c', script, 'share', filling.rootfs]);
+  const shown = withForeignNamespaceMount(filling, withIdmappedMountNoSymlinks(copy, borrowedRootfs, filling, draft.ids));
   // A file system without idmapped mounts fails here, and then nothing is shared.
   return (await read(deps, shown, filling, signal, [1])).includes('shared');
 }
 
 /** Files with higher IDs would silently be copied as owned by `nobody`. */
-async function requireUsualIds(deps: FillDeps, filling: Filling, signal: AbortSignal): Promise<void> {
-  const last = `+${filling.base + sharedIds.count - 1}`;
+async function requireUsualIds(deps: FillDeps, filling: DirectoryCopyRequest, signal: AbortSignal): Promise<void> {
+  const last = `+${filling.base + sharedVolumeIdMap.count - 1}`;
   const args = [borrowedRootfs, '(', '-uid', last, '-o', '-gid', last, ')', '-printf', '/%P', '-quit'];
-  const found = await read(deps, withBorrowed(filling, { program: 'find', args }), filling, signal, [1]);
+  const found = await read(deps, withForeignNamespaceMount(filling, { program: 'find', args }), filling, signal, [1]);
   if (found === '') return;
   throw new HostError(
     'NotSupported',
-    `${found} belongs to a user or group above ${sharedIds.count - 1}, which is not supported here; change its owner first`,
+    `${found} belongs to a user or group above ${sharedVolumeIdMap.count - 1}, which is not supported here; change its owner first`,
   );
 }
 
 function read(
   { sessions }: FillDeps,
   command: Command,
-  { directory }: Filling,
+  { directory }: DirectoryCopyRequest,
   signal: AbortSignal,
   tolerated: readonly number[],
 ): Promise<string> {
-  return text(readCommand(sessions, { ...command, doing: `reading ${directory}`, tolerated }, signal));
+  return text(streamCommandOutput(sessions, { ...command, doing: `reading ${directory}`, tolerated }, signal));
 }
 
-function describeCall({ idMap }: FillDeps, { base }: Filling, call: TransferCall) {
-  const ids = workerOf({ ...sharedIds, base }, idMap);
-  const tree = { directory: borrowedDirectory, owner: -1, ids, storedAs: base };
-  if (call.kind === 'index') return describeIndexing(tree, call.isChanging);
-  return call.kind === 'files' ? describeSending(tree, call) : describeSendingBlocks(borrowedDirectory);
+function describeCall({ idMap }: FillDeps, { base }: DirectoryCopyRequest, call: TransferCall) {
+  const ids = fileAccessIdMapOf({ ...sharedVolumeIdMap, base }, idMap);
+  const tree = { directory: foreignMountDirectory, owner: -1, ids, storedAs: base };
+  if (call.kind === 'index') return buildFileIndexCommand(tree, call.isChanging);
+  return call.kind === 'files' ? buildSendFilesCommand(tree, call) : buildSendBlocksCommand(foreignMountDirectory);
 }

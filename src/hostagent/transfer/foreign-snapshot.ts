@@ -4,9 +4,9 @@ import type { SessionRunner } from '../exec/session.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
-import { fetchFingerprints, hasUsablePairs, recordPairs } from './refresh-files.ts';
-import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
-import type { ForeignOrigin } from './volume-transfer.ts';
+import { fetchFingerprints, hasUsableFingerprintPairs, recordFingerprintPairs } from './refresh-files.ts';
+import { receiveFiles, receiveStateFiles, type FilesPass } from './sync-files.ts';
+import type { CrossClusterSnapshotSource } from './volume-transfer.ts';
 
 // Sanitizes a received tree, because the host's root mounts rootfs/ and opens the files beside it. Saved memory is removed,
 // because QEMU would load it.
@@ -21,10 +21,10 @@ find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -
  * Makes a copy of the volume match another cluster's snapshot. Only files are transferred, with the privileges of the
  * container's root: the kernel and root would parse a btrfs or ZFS stream, and neither is hardened against a malicious one.
  */
-export async function receiveForeign(
+export async function receiveCrossClusterSnapshot(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
   { draft, allowance, hasSubvolumes }: Pick<FilesPass, 'allowance' | 'draft' | 'hasSubvolumes'>,
-  { source, isDisk }: ForeignOrigin,
+  { source, isDisk }: CrossClusterSnapshotSource,
   signal: AbortSignal,
 ): Promise<void> {
   const tools = { files, sessions };
@@ -40,18 +40,18 @@ export async function receiveForeign(
     isFirst: false,
     isChanging: false,
     isUnrelated: true,
-    hasPairs: hasFingerprints && (await hasUsablePairs(tools, draft, signal)),
+    hasPairs: hasFingerprints && (await hasUsableFingerprintPairs(tools, draft, signal)),
   };
   try {
     await receiveFiles(tools, pass, signal);
-    if (hasFingerprints) await recordPairs(tools, draft, true, signal);
+    if (hasFingerprints) await recordFingerprintPairs(tools, draft, true, signal);
   } catch (error) {
     if (!hasFingerprints || !isHostError(error, 'NoSpace')) throw error;
     // The lists count towards the copy's size, so the data may fit without them.
-    await recordPairs(tools, draft, false, signal);
+    await recordFingerprintPairs(tools, draft, false, signal);
     await receiveFiles(tools, { ...pass, hasPairs: false }, signal);
   }
-  await receiveState(sessions, pass, signal);
+  await receiveStateFiles(sessions, pass, signal);
   const isRaw = (await findRawDevice(join(draft.directory, 'rootfs'))) !== undefined;
   await files.run('sh', ['-c', sealScript, 'seal', draft.directory, `${isRaw}`], signal);
   await flushFiles(files, draft.directory, signal);

@@ -2,27 +2,27 @@
 // directory contains `rootfs/`. Whatever else the peer sends goes to a small tmpfs, and is discarded.
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import type { RsyncOptions, StoredIds } from '../../api/instance/incoming.ts';
+import type { RsyncOptions, IdShiftRange } from '../../api/instance/incoming.ts';
 import type { Command } from '../exec/command.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { readCommand } from '../exec/stream-command.ts';
-import type { OwnedTree } from '../storage/content/as-root-of.ts';
-import { auditTree } from '../storage/content/audit-tree.ts';
+import { streamCommandOutput } from '../exec/stream-command.ts';
+import type { OwnedTree } from '../storage/content/as-container-root.ts';
+import { scanCopyRequirements } from '../storage/content/scan-copy-requirements.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
-import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { readTreeOwnership, type OwnerTools } from '../storage/content/tree-owners.ts';
 import {
-  allowanceOf,
+  privilegeLimitOf,
   addAllPrivileges,
   addReadPrivileges,
-  rightsFor,
+  copyPrivilegesFor,
 } from '../storage/content/tree-rights.ts';
-import { diskProgram, showWithoutLinks } from '../storage/disk-program.ts';
+import { diskProgram, withIdmappedMountNoSymlinks } from '../storage/disk-program.ts';
 import { clientScript } from './sync-files.ts';
 
 type Deps = OwnerTools & { readonly sessions: SessionRunner };
 
-export interface PeerReception extends RsyncOptions {
+export interface PeerReceiveOptions extends RsyncOptions {
   /** The root file system of a stopped container. */
   readonly rootfs: string;
   /** The container is privileged, and has a grant for that. */
@@ -53,7 +53,7 @@ export async function* sendToPeer(
   { hardLinks, input }: Pick<RsyncOptions, 'hardLinks'> & { readonly input: Readable | undefined },
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const needs = await auditTree(files, found, signal);
+  const needs = await scanCopyRequirements(files, found, signal);
   if (needs.needsArchive)
     throw new HostError(
       'NotSupported',
@@ -61,21 +61,21 @@ export async function* sendToPeer(
     );
   const options = [hardLinks ? '-aH' : '-a', ...sharedOptions, timeout];
   const words = ['sh', '-c', clientScript, 'send', ...options, '/volume/', 'peer:.'];
-  const command = enclose(addReadPrivileges(found, rightsFor(needs)), 'ro', {}, words);
-  yield* readCommand(sessions, { ...command, doing: 'sending the files' }, signal, input);
+  const command = enclose(addReadPrivileges(found, copyPrivilegesFor(needs)), 'ro', {}, words);
+  yield* streamCommandOutput(sessions, { ...command, doing: 'sending the files' }, signal, input);
 }
 
 /** Makes the disk match the peer's, and yields the receiver's side of the protocol. It ends once the disk is flushed. */
 export async function* receiveFromPeer(
   deps: Deps,
-  reception: PeerReception,
+  reception: PeerReceiveOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const { rootfs, hardLinks, uids, gids, input } = reception;
-  const found = await readOwned(deps, dirname(rootfs), signal);
+  const found = await readTreeOwnership(deps, dirname(rootfs), signal);
   // Only a user namespace can translate the IDs.
   const isHostRoot = reception.isPrivileged && found.owner === 0 && (uids ?? gids) === undefined;
-  const tree = addAllPrivileges(found, allowanceOf({ ...found.ids, base: found.owner }, isHostRoot));
+  const tree = addAllPrivileges(found, privilegeLimitOf({ ...found.ids, base: found.owner }, isHostRoot));
   const rsync = [
     ...['rsync', '--server', `-l${hardLinks ? 'H' : ''}ogDtpre.iLsfx`, ...sharedOptions, timeout],
     ...['--super', '--modify-window=-1', ...adoptRoot('--usermap', uids), ...adoptRoot('--groupmap', gids)],
@@ -84,7 +84,7 @@ export async function* receiveFromPeer(
   const words = isHostRoot ? rsync : ['sh', '-c', withoutNodesScript, 'receive', ...rsync];
   const command = { ...enclose(tree, 'rw', reception, words), tolerated: [vanished] };
   try {
-    yield* readCommand(deps.sessions, { ...command, doing: 'receiving the files' }, signal, input);
+    yield* streamCommandOutput(deps.sessions, { ...command, doing: 'receiving the files' }, signal, input);
   } catch (error) {
     throw explain(error, tree);
   }
@@ -92,7 +92,7 @@ export async function* receiveFromPeer(
 }
 
 /** Returns an rsync option that maps ID 0, the sender's owner of the files beside `rootfs/`, to the container's root. */
-function adoptRoot(option: string, ranges: readonly StoredIds[] | undefined): readonly string[] {
+function adoptRoot(option: string, ranges: readonly IdShiftRange[] | undefined): readonly string[] {
   const [root] = ranges ?? [];
   return root === undefined || ranges?.some(({ stored }) => stored === 0)
     ? []
@@ -108,7 +108,7 @@ function enclose(
 ): Command {
   const { directory, owner, ids, storedAs } = tree;
   const rootfs = join(directory, 'rootfs');
-  const formatMap = (ranges: readonly StoredIds[] = [{ inside: 0, stored: 0, count: ids.count }]): string =>
+  const formatMap = (ranges: readonly IdShiftRange[] = [{ inside: 0, stored: 0, count: ids.count }]): string =>
     ranges
       .filter(({ inside }) => inside < ids.count)
       .map(
@@ -119,7 +119,7 @@ function enclose(
   const maps = tree.isHostRoot === true ? ['', ''] : [formatMap(uids), formatMap(gids)];
   const command = { program: diskProgram, args: ['enclose', rootfs, mode, ...maps, nodesLibrary, ...words] };
   if (tree.isHostRoot === true) return command;
-  return showWithoutLinks(command, owner === storedAs ? directory : rootfs, { base: storedAs }, ids);
+  return withIdmappedMountNoSymlinks(command, owner === storedAs ? directory : rootfs, { base: storedAs }, ids);
 }
 
 function explain(error: unknown, { ids }: OwnedTree): unknown {

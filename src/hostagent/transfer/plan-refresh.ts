@@ -1,5 +1,5 @@
 /** A file of the target that may differ from the source's. */
-export interface SuspectFile {
+export interface PossiblyChangedFile {
   /** Percent-encoded. */
   readonly path: string;
   /** The ranges that are known to be equal, in ascending order. */
@@ -10,10 +10,10 @@ export interface SuspectFile {
  * Reads the target's lines of `muster-pieces list`, sorted. A line begins with a tab if neither side has changed since they were
  * made equal. Those that `isSampled` picks are compared all the same, so that a change that a pool has missed does not last.
  */
-export async function* listSuspectFiles(
+export async function* listPossiblyChangedFiles(
   lines: AsyncIterable<string>,
   isSampled: () => boolean,
-): AsyncGenerator<SuspectFile> {
+): AsyncGenerator<PossiblyChangedFile> {
   for await (const { path, parts } of groupByPath(lines)) {
     const ranges = parts.filter(({ start, end }) => end > start);
     const equal = ranges.filter(({ isEqual }) => isEqual && !isSampled());

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { isHostError } from '../exec/host-error.ts';
-import { feedCommand } from '../exec/stream-command.ts';
+import { runWithStreamedInput } from '../exec/stream-command.ts';
 import type { IdMap } from '../id-map.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { inspectPool, nameSnapshot, parseSnapshot, removeEntry } from '../storage/content/tree-entries.ts';
-import { setTreeOwner, sharedIds, workerOf } from '../storage/content/tree-owners.ts';
-import { allowanceOf } from '../storage/content/tree-rights.ts';
+import { setTreeOwner, sharedVolumeIdMap, fileAccessIdMapOf } from '../storage/content/tree-owners.ts';
+import { privilegeLimitOf } from '../storage/content/tree-rights.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
-import { indexFile, receiveFiles, receiveState } from './sync-files.ts';
-import { nameArriving, tagStream, volumeOfTransfer, isSent, nameSent } from './transfer-entries.ts';
+import { indexFile, receiveFiles, receiveStateFiles } from './sync-files.ts';
+import { namePartlyReceivedEntry, createStreamTag, volumeOfTransfer, isSentBaseCopy, nameSentBaseCopy } from './transfer-entries.ts';
 import { withProgress } from './transfer-progress.ts';
-import { copyBase, findParentStream, nameInbox } from './tree-bases.ts';
+import { copyBase, findParentStream, nameStreamReceiveEntry } from './tree-bases.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';
-import { readSurvey, type Reception } from './volume-transfer.ts';
+import { fetchCopyRequirements, type ReceiveVolumeRequest } from './volume-transfer.ts';
 
 const flushMs = 30 * 60_000;
 
@@ -25,7 +25,7 @@ ${dropIndexScript} && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/
 `;
 
 /** One directory tree to receive: a snapshot, or the volume itself. */
-interface Part extends Reception {
+interface Part extends ReceiveVolumeRequest {
   readonly pool: PoolRef;
   readonly own: IdMap;
   /** The pool's entries before this tree is received. */
@@ -39,13 +39,13 @@ interface Part extends Reception {
 export async function receiveTree(
   deps: TreeTransferDeps,
   pool: PoolRef,
-  reception: Reception,
+  reception: ReceiveVolumeRequest,
   signal: AbortSignal,
   report: ReportProgress,
 ): Promise<void> {
   const { volume, offer, isChanging } = reception;
   let { entries } = await inspectPool(deps.files, pool, signal);
-  const own = offer.isShared ? sharedIds : await deps.ids.take(volume, offer.idCount);
+  const own = offer.isShared ? sharedVolumeIdMap : await deps.ids.take(volume, offer.idCount);
   for (const [index, snapshot] of offer.snapshots.entries()) {
     const entry = nameSnapshot({ volume, snapshot });
     if (entries.includes(entry)) continue;
@@ -72,7 +72,7 @@ export async function receiveTree(
 async function receivePart(deps: TreeTransferDeps, part: Part, signal: AbortSignal): Promise<void> {
   const { files, streams } = deps;
   const { pool, entry, offer, own } = part;
-  const draft = join(volumesOf(pool), nameArriving(entry));
+  const draft = join(volumesOf(pool), namePartlyReceivedEntry(entry));
   const isStreamed =
     streams !== undefined &&
     streams.format === offer.format &&
@@ -92,7 +92,7 @@ async function tryStream(
   signal: AbortSignal,
 ): Promise<boolean> {
   const needsArchive = async (): Promise<boolean> =>
-    (await readSurvey(part.source, part.snapshot, signal))?.needsArchive === true;
+    (await fetchCopyRequirements(part.source, part.snapshot, signal))?.needsArchive === true;
   // A survey makes the sender visit every file, so for a volume of a single container it is requested only after a failure.
   if (part.offer.isShared && (await needsArchive())) return false;
   try {
@@ -114,7 +114,7 @@ async function fillByFiles(
 ): Promise<void> {
   const { files, trees } = deps;
   const { pool, entries, entry, own } = part;
-  const isNew = !entries.includes(entry) && !entries.includes(nameArriving(entry));
+  const isNew = !entries.includes(entry) && !entries.includes(namePartlyReceivedEntry(entry));
   // The files of a snapshot are written in place and compared only by size and time, so they need an empty directory.
   const isFirst = isNew && !(part.snapshot === undefined && (await copyBase(deps, part, directory, signal)));
   if (isFirst) await trees.make(directory, signal, part.disk !== undefined);
@@ -126,18 +126,18 @@ async function fillByFiles(
   if ((isNew || part.isChanging) && part.isLimited === true) await trees.tryLimit?.(directory, signal);
   const storedAs = trees.rootOf(own);
   await setTreeOwner(files, { base: storedAs }, directory, signal);
-  const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
+  const draft = { directory, owner: storedAs, storedAs, ids: fileAccessIdMapOf(own, deps.idMap) };
   const pass = {
     ...part,
     draft,
     isFirst,
     hasSubvolumes: trees.hasSubvolumes,
-    allowance: allowanceOf(own, storedAs === 0),
+    allowance: privilegeLimitOf(own, storedAs === 0),
   };
   await receiveFiles(deps, pass, signal);
   // Flushed now, so that it does not add to the time for which the instance is stopped.
   if (part.isChanging) await files.run('sync', ['-f', '--', directory], signal, flushMs);
-  else if (part.offer.hasState) await receiveState(deps.sessions, pass, signal);
+  else if (part.offer.hasState) await receiveStateFiles(deps.sessions, pass, signal);
 }
 
 async function fillByStream(
@@ -149,22 +149,22 @@ async function fillByStream(
 ): Promise<void> {
   const { clock, sessions, trees } = deps;
   const { pool, entry, volume, snapshot, source, entries } = part;
-  const inbox = join(volumesOf(pool), nameInbox(volume));
-  if (!entries.includes(nameInbox(volume))) await trees.make(inbox, signal);
+  const inbox = join(volumesOf(pool), nameStreamReceiveEntry(volume));
+  if (!entries.includes(nameStreamReceiveEntry(volume))) await trees.make(inbox, signal);
   const parent = await findParentStream(streams, part, signal);
-  const tag = tagStream(part.tag, clock.now());
+  const tag = createStreamTag(part.tag, clock.now());
   const call = { kind: 'stream', snapshot, tag, parent } as const;
-  await feedCommand(
+  await runWithStreamedInput(
     sessions,
     streams.describeReceiving(inbox, tag),
     (_output, until) => source(call, until),
     signal,
   );
   if (part.isChanging) return;
-  if (entries.includes(nameArriving(entry))) await trees.remove(draft, signal);
+  if (entries.includes(namePartlyReceivedEntry(entry))) await trees.remove(draft, signal);
   await streams.open(inbox, tag, draft, signal);
   if (snapshot === undefined && part.keepsBase === true)
-    await streams.keep(inbox, tag, join(volumesOf(pool), nameSent(volume, tag)), signal);
+    await streams.keep(inbox, tag, join(volumesOf(pool), nameSentBaseCopy(volume, tag)), signal);
   // The volume itself is the last part, so the inbox is no longer needed.
   if (snapshot === undefined && part.isRepeated !== true) await streams.removeInbox(inbox, signal);
   if (entries.includes(entry)) await removeEntry(deps, pool, entries, entry, signal);
@@ -174,13 +174,13 @@ async function fillByStream(
 async function cleanUp(
   deps: TreeTransferDeps,
   pool: PoolRef,
-  { volume, offer, keepsBase = false }: Reception,
+  { volume, offer, keepsBase = false }: ReceiveVolumeRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await inspectPool(deps.files, pool, signal);
   const offered = new Set(offer.snapshots);
   for (const entry of entries) {
-    if (keepsBase && isSent(entry)) continue;
+    if (keepsBase && isSentBaseCopy(entry)) continue;
     const found = parseSnapshot(entry);
     if (volumeOfTransfer(entry) === volume) await deps.trees.remove(join(volumesOf(pool), entry), signal);
     else if (found?.volume === volume && !offered.has(found.snapshot))

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 
 import type { Command } from '../exec/command.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { type StreamedCommand, feedCommand, readCommandLines } from '../exec/stream-command.ts';
-import type { OwnedTree } from '../storage/content/as-root-of.ts';
-import { copyMs } from '../storage/content/copy-files.ts';
-import { piecesProgram, sealedIn } from '../storage/disk-program.ts';
+import { type StreamedCommand, runWithStreamedInput, readCommandLines } from '../exec/stream-command.ts';
+import type { OwnedTree } from '../storage/content/as-container-root.ts';
+import { copyTimeoutMs } from '../storage/content/copy-files.ts';
+import { piecesProgram, confinedToDirectory } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
-import { type SuspectFile, listSuspectFiles } from './plan-refresh.ts';
-import { describeSyncingFile } from './sync-blocks.ts';
+import { type PossiblyChangedFile, listPossiblyChangedFiles } from './plan-refresh.ts';
+import { buildSyncFileCommand } from './sync-blocks.ts';
 import { type VolumeSource, maxEncodedPath } from './volume-transfer.ts';
 
 interface Tools {
@@ -25,7 +25,7 @@ interface Refresh {
 }
 
 /** Beside `rootfs/`. */
-export const pairsFile = 'equal-files';
+export const fingerprintPairsFile = 'equal-files';
 /** Each refresh compares one in so many of the unchanged files and ranges. */
 const sampleOneIn = 50;
 
@@ -33,10 +33,10 @@ const sampleOneIn = 50;
 const compareScript = `#!/bin/bash
 set -e -o pipefail
 cd -- "$1"
-rm -f ${pairsFile}.*
-head -c 4G | cut -b -11000 | awk 'NF == 2 && length($2) == 32' | sort -u -k 1,1 -T . -S 64M >${pairsFile}.source
-[ -f ${pairsFile} ] || exit 0
-"$2" list rootfs | sort -T . -S 64M | join -a 2 ${pairsFile}.source - | comm -2 - ${pairsFile} >${pairsFile}.plan
+rm -f ${fingerprintPairsFile}.*
+head -c 4G | cut -b -11000 | awk 'NF == 2 && length($2) == 32' | sort -u -k 1,1 -T . -S 64M >${fingerprintPairsFile}.source
+[ -f ${fingerprintPairsFile} ] || exit 0
+"$2" list rootfs | sort -T . -S 64M | join -a 2 ${fingerprintPairsFile}.source - | comm -2 - ${fingerprintPairsFile} >${fingerprintPairsFile}.plan
 `;
 
 // Where most files are in doubt, as after a move, checksums are cheaper than rewriting each of them.
@@ -46,16 +46,16 @@ const countScript = `
 const recordScript = `#!/bin/bash
 set -o pipefail
 cd -- "$1" || exit
-{ [ "$3" = true ] && sync -f . && "$2" list rootfs | sort -T . -S 64M | join ${pairsFile}.source - >${pairsFile}; } ||
-  rm -f ${pairsFile}
-rm -f ${pairsFile}.*
+{ [ "$3" = true ] && sync -f . && "$2" list rootfs | sort -T . -S 64M | join ${fingerprintPairsFile}.source - >${fingerprintPairsFile}; } ||
+  rm -f ${fingerprintPairsFile}
+rm -f ${fingerprintPairsFile}.*
 `;
 
 // rsync does not skip a file with a random mtime.
 const markScript = `#!/bin/bash
 cd -- "$1/rootfs" && exec xargs -0 -r touch -c -h -d "@$RANDOM.$SRANDOM" -- >&2`;
 
-export function describeFingerprinting(directory: string): StreamedCommand {
+export function buildFingerprintCommand(directory: string): StreamedCommand {
   return { program: piecesProgram, args: ['list', join(directory, 'rootfs')], doing: `listing ${directory}` };
 }
 
@@ -67,7 +67,7 @@ export async function fetchFingerprints(
 ): Promise<boolean> {
   const command = { ...describeScript(draft, compareScript), doing: `comparing ${draft.directory}` };
   try {
-    await feedCommand(
+    await runWithStreamedInput(
       tools.sessions,
       command,
       (_output, until) => source({ kind: 'fingerprints', snapshot: undefined }, until),
@@ -75,22 +75,22 @@ export async function fetchFingerprints(
     );
     return true;
   } catch {
-    await recordPairs(tools, draft, false, signal);
+    await recordFingerprintPairs(tools, draft, false, signal);
     return false;
   }
 }
 
-/** Whether `prepareChanged` can replace the comparison of everything. */
-export async function hasUsablePairs(
+/** Whether `prepareChangedFilesForRsync` can replace the comparison of everything. */
+export async function hasUsableFingerprintPairs(
   { files }: Tools,
   draft: OwnedTree,
   signal: AbortSignal,
 ): Promise<boolean> {
-  return (await files.run('sh', ['-c', countScript, 'count', planOf(draft)], signal, copyMs)) !== '';
+  return (await files.run('sh', ['-c', countScript, 'count', planOf(draft)], signal, copyTimeoutMs)) !== '';
 }
 
 /** Updates the large files that may differ, and marks the others. Then rsync can go by size and time. */
-export async function prepareChanged(
+export async function prepareChangedFilesForRsync(
   sessions: SessionRunner,
   refresh: Refresh,
   signal: AbortSignal,
@@ -99,13 +99,13 @@ export async function prepareChanged(
   const doing = `comparing ${draft.directory}`;
   async function* listSmall(until: AbortSignal): AsyncGenerator<Buffer> {
     const lines = readCommandLines(sessions, { program: 'cat', args: [planOf(draft)], doing }, until);
-    for await (const file of listSuspectFiles(lines, () => randomInt(sampleOneIn) === 0)) {
+    for await (const file of listPossiblyChangedFiles(lines, () => randomInt(sampleOneIn) === 0)) {
       if (file.equal.length > 0 && file.path.length <= maxEncodedPath)
         await updateFile(sessions, refresh, file, until);
       else yield Buffer.from(`./${decodePath(file.path)}\0`, 'latin1');
     }
   }
-  await feedCommand(
+  await runWithStreamedInput(
     sessions,
     { ...describeScript(draft, markScript), doing },
     (_output, until) => listSmall(until),
@@ -114,26 +114,26 @@ export async function prepareChanged(
 }
 
 /** With `isEqual`, the copy's files are now those of the source's fingerprints. Otherwise its pairs are removed. */
-export async function recordPairs(
+export async function recordFingerprintPairs(
   { files }: Tools,
   draft: OwnedTree,
   isEqual: boolean,
   signal: AbortSignal,
 ): Promise<void> {
   const { program, args } = describeScript(draft, recordScript);
-  await files.run(program, [...args, `${isEqual}`], signal, copyMs);
+  await files.run(program, [...args, `${isEqual}`], signal, copyTimeoutMs);
 }
 
 function updateFile(
   sessions: SessionRunner,
   { draft, source }: Refresh,
-  { path, equal }: SuspectFile,
+  { path, equal }: PossiblyChangedFile,
   signal: AbortSignal,
 ): Promise<void> {
-  const { program, args, doing } = describeSyncingFile('update', draft.directory, path);
-  return feedCommand(
+  const { program, args, doing } = buildSyncFileCommand('update', draft.directory, path);
+  return runWithStreamedInput(
     sessions,
-    { ...sealedIn(draft.directory, [program, ...args]), doing },
+    { ...confinedToDirectory(draft.directory, [program, ...args]), doing },
     async function* (output, until) {
       yield Buffer.from(`${equal.map(([start, end]) => `${start} ${end}\n`).join('')}\n`);
       yield* source({ kind: 'blocks', snapshot: undefined, path }, until, output);
@@ -143,11 +143,11 @@ function updateFile(
 }
 
 function describeScript({ directory }: OwnedTree, script: string): Command {
-  return sealedIn(directory, ['bash', '-c', script, 'refresh', directory, piecesProgram]);
+  return confinedToDirectory(directory, ['bash', '-c', script, 'refresh', directory, piecesProgram]);
 }
 
 function planOf({ directory }: OwnedTree): string {
-  return join(directory, `${pairsFile}.plan`);
+  return join(directory, `${fingerprintPairsFile}.plan`);
 }
 
 /** Returns one character for each byte, because a path need not be UTF-8. */

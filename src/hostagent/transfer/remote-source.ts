@@ -7,13 +7,13 @@ import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { collectChunks } from '../../base/collect-chunks.ts';
+import { triggerGcForChunk } from '../../base/trigger-gc-for-chunk.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { readText } from '../../runtime/request.ts';
-import { refusalFrom, unreachable } from '../../runtime/to-api-error.ts';
+import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-error.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { VolumeSource } from './volume-transfer.ts';
-import type { LiveSource } from '../instance/driver.ts';
+import type { LiveMigrationSource } from '../instance/driver.ts';
 
 /** Opens the disk of an Instance that is moving here, or of a Snapshot, on the member that has it. */
 export type OpenRemoteSource = (
@@ -32,7 +32,7 @@ export type OpenLinkedSource = (
 export interface RemoteSource extends Disposable {
   readonly source: VolumeSource;
   /** Opens the stream of the VM that runs on the volume. */
-  readonly machine: (limits: LiveLimits) => LiveSource['open'];
+  readonly machine: (limits: LiveLimits) => LiveMigrationSource['open'];
 }
 
 /** The trailer of each response: `complete`, or a percent-encoded error message. */
@@ -41,7 +41,7 @@ export const completeOutcome = 'complete';
 /** The prefix of a failure that a retry would not fix. */
 export const refusedOutcome = 'refused:';
 /** A transfer has no overall time limit, but fails after this long without data in either direction. */
-export const transferSilenceMs = 150_000;
+export const transferIdleTimeoutMs = 150_000;
 const maxRefusalBytes = 65_536;
 // The buffer stays below the size from which malloc maps each buffer separately.
 const bufferBytes = 192 * 1024;
@@ -63,15 +63,15 @@ export function openRemoteSource(
     const path = `${resourcePath(resource, { name, namespace })}/transfer?${query.toString()}`;
     const request = connection.begin({ method: 'PUT', path, headers: {} }, signal, bufferBytes);
     request.on('error', () => undefined); // handled below
-    request.setTimeout(transferSilenceMs, () => request.destroy(new Error('the member stopped responding')));
+    request.setTimeout(transferIdleTimeoutMs, () => request.destroy(new Error('the member stopped responding')));
     if (input === undefined) request.end();
     else input.pipe(request).flushHeaders();
     try {
       const [response] = (await once(request, 'response')) as [IncomingMessage]; // the argument of the 'response' event
       if (response.statusCode !== 200)
-        throw refusalFrom(response.statusCode ?? 0, await readText(response, maxRefusalBytes), doing);
+        throw apiErrorFromResponse(response.statusCode ?? 0, await readText(response, maxRefusalBytes), doing);
       for await (const chunk of response as AsyncIterable<Buffer>) {
-        collectChunks(chunk, 3);
+        triggerGcForChunk(chunk, 3);
         yield chunk;
         // Lets more data accumulate for the next chunk. Passing on each 16 KiB TLS record separately costs twice
         // the CPU time.
@@ -85,7 +85,7 @@ export function openRemoteSource(
     } catch (error) {
       request.destroy();
       signal.throwIfAborted();
-      throw isApiError(error) || isHostError(error) ? error : unreachable(doing, error);
+      throw isApiError(error) || isHostError(error) ? error : unreachableError(doing, error);
     }
   };
   return {

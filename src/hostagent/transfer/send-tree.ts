@@ -2,23 +2,23 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { readCommand, type StreamedCommand } from '../exec/stream-command.ts';
-import { countIds, minIdCount } from '../id-map.ts';
-import { auditTree } from '../storage/content/audit-tree.ts';
+import { streamCommandOutput, type StreamedCommand } from '../exec/stream-command.ts';
+import { idCountFromOwnerGid, minIdCount } from '../id-map.ts';
+import { scanCopyRequirements } from '../storage/content/scan-copy-requirements.ts';
 import { archiveTree } from '../storage/content/pack-tree.ts';
-import { describeListingSubvolumes } from '../storage/content/subvolumes.ts';
+import { buildListSubvolumesCommand } from '../storage/content/subvolumes.ts';
 import { findEntry, inspectPool, nameSnapshot, parseSnapshot } from '../storage/content/tree-entries.ts';
-import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { readTreeOwnership, type OwnerTools } from '../storage/content/tree-owners.ts';
 import { addReadPrivileges } from '../storage/content/tree-rights.ts';
-import type { PoolRef, Sending } from '../storage/driver.ts';
+import type { PoolRef, SendVolumeRequest } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
 import { sendToPeer } from './peer-rsync.ts';
-import { describeFingerprinting } from './refresh-files.ts';
-import { describeSendingBlocks, findDiskScript, readFoundDisk, describeSyncingFile } from './sync-blocks.ts';
-import { describeIndexing, describePackingState, describeSending, refuseRawArchive } from './sync-files.ts';
-import { nameSent } from './transfer-entries.ts';
-import { describeMeasuring } from './transfer-progress.ts';
+import { buildFingerprintCommand } from './refresh-files.ts';
+import { buildSendBlocksCommand, findDiskScript, parseFindDiskOutput, buildSyncFileCommand } from './sync-blocks.ts';
+import { buildFileIndexCommand, buildPackStateFilesCommand, buildSendFilesCommand, refuseRawArchive } from './sync-files.ts';
+import { nameSentBaseCopy } from './transfer-entries.ts';
+import { buildMeasureSizeCommand } from './transfer-progress.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
 import type { TransferCall, VolumeOffer } from './volume-transfer.ts';
 
@@ -33,14 +33,14 @@ interface Sent {
 export async function* sendTree(
   deps: TreeTransferDeps,
   pool: PoolRef,
-  { volume, call, input }: Sending,
+  { volume, call, input }: SendVolumeRequest,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const { entries } = await inspectPool(deps.files, pool, signal);
   const sent = { pool, entries, volume };
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(deps, sent, signal)));
   else if (call.kind === 'end') {
-    for (const entry of entries.filter((name) => name.startsWith(nameSent(volume, call.tag)))) {
+    for (const entry of entries.filter((name) => name.startsWith(nameSentBaseCopy(volume, call.tag)))) {
       await deps.trees.remove(join(volumesOf(pool), entry), signal);
     }
   } else {
@@ -51,7 +51,7 @@ export async function* sendTree(
       snapshot === undefined ? volume : nameSnapshot({ volume, snapshot }),
     );
     if (call.kind === 'stream')
-      yield* readCommand(deps.sessions, describeStream(deps, sent, directory, call), signal, input);
+      yield* streamCommandOutput(deps.sessions, describeStream(deps, sent, directory, call), signal, input);
     else yield* answerFilesCall(deps, { pool, directory, call, input }, signal);
   }
 }
@@ -71,7 +71,7 @@ async function makeOffer(
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
   const [owner = 0, , group = 0] = own ?? [];
-  const idCount = countIds(owner, group);
+  const idCount = idCountFromOwnerGid(owner, group);
   return {
     snapshots: snapshots
       .map(({ snapshot }, index) => ({ snapshot, at: others[index]?.[1] ?? 0 }))
@@ -80,7 +80,7 @@ async function makeOffer(
     isShared: own?.[0] === 0,
     ...(owner !== 0 && idCount > minIdCount ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
-    ...readFoundDisk(answer),
+    ...parseFindDiskOutput(answer),
     format: streams !== undefined && (await streams.canSend(directory, signal)) ? streams.format : undefined,
   };
 }
@@ -93,9 +93,9 @@ function describeStream(
 ): StreamedCommand {
   if (deps.streams === undefined)
     throw new HostError('NotSupported', `sending ${volume}: pool ${pool.name} does not support streams`);
-  const pathOf = (tag: string): string => join(volumesOf(pool), nameSent(volume, tag));
+  const pathOf = (tag: string): string => join(volumesOf(pool), nameSentBaseCopy(volume, tag));
   const { tag, parent } = call;
-  const hasParent = parent !== undefined && entries.includes(nameSent(volume, parent));
+  const hasParent = parent !== undefined && entries.includes(nameSentBaseCopy(volume, parent));
   return deps.streams.describeSending(directory, pathOf(tag), hasParent ? pathOf(parent) : undefined);
 }
 
@@ -120,30 +120,30 @@ async function openAnswer(
   signal: AbortSignal,
 ): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {
   const { files, sessions } = deps;
-  const run = (command: StreamedCommand) => readCommand(sessions, command, signal, input);
+  const run = (command: StreamedCommand) => streamCommandOutput(sessions, command, signal, input);
   const device = await findRawDevice(join(directory, 'rootfs'));
-  if (call.kind === 'fingerprints') return run(describeFingerprinting(directory));
+  if (call.kind === 'fingerprints') return run(buildFingerprintCommand(directory));
   if (call.kind === 'blocks' && call.path !== undefined)
-    return run(describeSyncingFile('send', directory, call.path));
-  if (call.kind === 'blocks') return run(describeSendingBlocks(directory, device));
+    return run(buildSyncFileCommand('send', directory, call.path));
+  if (call.kind === 'blocks') return run(buildSendBlocksCommand(directory, device));
   if (call.kind === 'archive' && device !== undefined) throw refuseRawArchive();
-  if (call.kind === 'size') return run(describeMeasuring(directory, device));
-  if (call.kind === 'state') return run(describePackingState(directory));
-  if (call.kind === 'subvolumes') return run(describeListingSubvolumes(directory));
-  const found = await readOwned(deps, directory, signal);
+  if (call.kind === 'size') return run(buildMeasureSizeCommand(directory, device));
+  if (call.kind === 'state') return run(buildPackStateFilesCommand(directory));
+  if (call.kind === 'subvolumes') return run(buildListSubvolumesCommand(directory));
+  const found = await readTreeOwnership(deps, directory, signal);
   if (call.kind === 'peer') return sendToPeer(deps, found, { ...call, input }, signal);
-  if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];
+  if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await scanCopyRequirements(files, found, signal)))];
   const tree = addReadPrivileges(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
-  if (call.kind === 'index') return run(describeIndexing(tree, call.isChanging));
+  if (call.kind === 'index') return run(buildFileIndexCommand(tree, call.isChanging));
   // A receiver of an earlier release does not call `survey`, and would lose the files that need more privileges.
   if (call.rights === undefined && tree.storedAs === 0) {
-    const needs = await auditTree(files, tree, signal);
+    const needs = await scanCopyRequirements(files, tree, signal);
     if (needs.isPrivileged || needs.highestId >= tree.ids.count)
       throw new HostError(
         'NotSupported',
         `${needs.cause}, which the target cannot receive; upgrade it first`,
       );
   }
-  return run(describeSending(tree, call, pool.settings?.rsyncKiBPerSecond));
+  return run(buildSendFilesCommand(tree, call, pool.settings?.rsyncKiBPerSecond));
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { StreamedCommand } from '../exec/stream-command.ts';
-import type { OwnedTree } from '../storage/content/as-root-of.ts';
+import type { OwnedTree } from '../storage/content/as-container-root.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import type { VolumeOffer } from './volume-transfer.ts';
 
@@ -13,13 +13,13 @@ export const blocksProgram = join(findReleaseRoot(import.meta.url), 'build', 'mu
 export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || stat --format='disk %s' -- "$1/rootfs/${machineDiskFile}"`;
 
 /** Parses output that includes that of `findDiskScript`. */
-export function readFoundDisk(output: string): Pick<VolumeOffer, 'fileBytes' | 'hasDisk'> {
+export function parseFindDiskOutput(output: string): Pick<VolumeOffer, 'fileBytes' | 'hasDisk'> {
   const [, bytes] = /^disk (\d+)$/m.exec(output) ?? [];
   return bytes === undefined ? { hasDisk: false } : { hasDisk: true, fileBytes: Number(bytes) };
 }
 
 /** `device` is the volume's raw disk, if it has one. */
-export function describeSendingBlocks(directory: string, device?: string): StreamedCommand {
+export function buildSendBlocksCommand(directory: string, device?: string): StreamedCommand {
   return {
     program: blocksProgram,
     args: ['send', join(directory, 'rootfs'), machineDiskFile, ...(device === undefined ? [] : [device])],
@@ -28,7 +28,7 @@ export function describeSendingBlocks(directory: string, device?: string): Strea
 }
 
 /** For any large file of a volume. The path is percent-encoded. */
-export function describeSyncingFile(
+export function buildSyncFileCommand(
   verb: 'send' | 'update',
   directory: string,
   path: string,
@@ -41,7 +41,7 @@ export function describeSyncingFile(
 }
 
 /** A device that is known to be blank is not read. */
-export function describeReceivingBlocks(
+export function buildReceiveBlocksCommand(
   { directory, storedAs }: Pick<OwnedTree, 'directory' | 'storedAs'>,
   device?: string,
   isBlank = false,
@@ -55,6 +55,6 @@ export function describeReceivingBlocks(
 }
 
 /** Whether receiving failed because the device is smaller than the sender's disk. The file then has the needed length. */
-export function isTooLarge(error: unknown): boolean {
+export function isDeviceTooSmallError(error: unknown): boolean {
   return isHostError(error) && error.message.includes('larger than the volume');
 }

@@ -2,21 +2,21 @@ import { join } from 'node:path';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SessionRunner } from '../exec/session.ts';
-import { feedCommand, type StreamedCommand } from '../exec/stream-command.ts';
-import { asRootOf, type OwnedTree } from '../storage/content/as-root-of.ts';
-import { auditTree } from '../storage/content/audit-tree.ts';
-import { copyMs } from '../storage/content/copy-files.ts';
+import { runWithStreamedInput, type StreamedCommand } from '../exec/stream-command.ts';
+import { asContainerRoot, type OwnedTree } from '../storage/content/as-container-root.ts';
+import { scanCopyRequirements } from '../storage/content/scan-copy-requirements.ts';
+import { copyTimeoutMs } from '../storage/content/copy-files.ts';
 import { extractTree } from '../storage/content/extract-archive.ts';
 import { collectSubvolumes, recreateSubvolumes } from '../storage/content/subvolumes.ts';
-import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
-import { addWritePrivileges, rightsFor, type Allowance } from '../storage/content/tree-rights.ts';
+import type { CopyPrivileges, TreeCopyRequirements } from '../storage/content/tree-copy-requirements.ts';
+import { addWritePrivileges, copyPrivilegesFor, type PrivilegeLimit } from '../storage/content/tree-rights.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
-import { pairsFile, prepareChanged } from './refresh-files.ts';
-import { describeReceivingBlocks } from './sync-blocks.ts';
-import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
+import { fingerprintPairsFile, prepareChangedFilesForRsync } from './refresh-files.ts';
+import { buildReceiveBlocksCommand } from './sync-blocks.ts';
+import { fetchCopyRequirements, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
 
 type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 
@@ -58,13 +58,13 @@ mv ${indexFile}.new ${indexFile}
 `;
 
 /** A write through mmap updates no timestamp until the page is flushed, so recently changed files count as still changing. */
-export function describeIndexing(tree: OwnedTree, isChanging: boolean): StreamedCommand {
+export function buildFileIndexCommand(tree: OwnedTree, isChanging: boolean): StreamedCommand {
   const lines = ['(', '-cmin', '-2', '-printf', 'just now ./%P\\0', '-o', '-printf', '%i %C@ ./%P\\0', ')'];
   const find = ['find', `${tree.directory}/rootfs`, '-type', 'f', ...lines];
-  return { ...asRootOf(tree, find), doing: `listing ${tree.directory}`, tolerated: isChanging ? [1] : [] };
+  return { ...asContainerRoot(tree, find), doing: `listing ${tree.directory}`, tolerated: isChanging ? [1] : [] };
 }
 
-export function describeSending(tree: OwnedTree, call: FilesCall, kibPerSecond = 0): StreamedCommand {
+export function buildSendFilesCommand(tree: OwnedTree, call: FilesCall, kibPerSecond = 0): StreamedCommand {
   const rsync = [
     'rsync',
     '--server',
@@ -76,14 +76,14 @@ export function describeSending(tree: OwnedTree, call: FilesCall, kibPerSecond =
     `${tree.directory}/rootfs/`,
   ];
   return {
-    ...asRootOf(tree, rsync),
+    ...asContainerRoot(tree, rsync),
     doing: `sending ${tree.directory}`,
     tolerated: call.isChanging ? rsyncRaces : [],
   };
 }
 
 /** Packs the files beside `rootfs/`. Runs as the host's root, which is safe because no instance can reach this directory. */
-export function describePackingState(directory: string): StreamedCommand {
+export function buildPackStateFilesCommand(directory: string): StreamedCommand {
   return {
     program: 'tar',
     args: [
@@ -91,7 +91,7 @@ export function describePackingState(directory: string): StreamedCommand {
       '--file=-',
       '--exclude=./rootfs',
       `--exclude=./${rawMarker}`,
-      `--exclude=./${pairsFile}`,
+      `--exclude=./${fingerprintPairsFile}`,
       `--directory=${directory}`,
       '.',
     ],
@@ -100,26 +100,26 @@ export function describePackingState(directory: string): StreamedCommand {
 }
 
 // Deletes the old files as root first: their owners may be outside tar's user namespace, so tar could not replace them.
-const replaceStateScript = `find "$0" -maxdepth 1 -type f ! -name ${pairsFile} -delete && exec "$@"`;
+const replaceStateScript = `find "$0" -maxdepth 1 -type f ! -name ${fingerprintPairsFile} -delete && exec "$@"`;
 
-export async function receiveState(
+export async function receiveStateFiles(
   sessions: SessionRunner,
   { draft, source, snapshot, isFirst }: FilesPass,
   signal: AbortSignal,
 ): Promise<void> {
-  const unpack = asRootOf(draft, [
+  const unpack = asContainerRoot(draft, [
     'tar',
     '--extract',
     '--file=-',
     '--no-same-owner',
-    `--exclude=${pairsFile}*`,
+    `--exclude=${fingerprintPairsFile}*`,
     `--directory=${draft.directory}`,
   ]);
   const replace = {
     program: 'sh',
     args: ['-c', replaceStateScript, draft.directory, unpack.program, ...unpack.args],
   };
-  await feedCommand(
+  await runWithStreamedInput(
     sessions,
     { ...(isFirst ? unpack : replace), doing: `receiving ${draft.directory}` },
     (_output, until) => source({ kind: 'state', snapshot }, until),
@@ -129,7 +129,7 @@ export async function receiveState(
 
 export interface FilesPass {
   readonly draft: OwnedTree;
-  readonly allowance: Allowance;
+  readonly allowance: PrivilegeLimit;
   readonly source: VolumeSource;
   readonly offer: Pick<VolumeOffer, 'hasDisk'>;
   readonly snapshot: string | undefined;
@@ -146,7 +146,7 @@ export interface FilesPass {
 
 interface SurveyedPass extends FilesPass {
   /** The rights with which the sender reads the tree. */
-  readonly rights?: Rights | undefined;
+  readonly rights?: CopyPrivileges | undefined;
   /** The raw disk of the target directory, if it has one. */
   readonly device: string | undefined;
 }
@@ -159,8 +159,8 @@ export async function receiveFiles(
 ): Promise<void> {
   const { source, snapshot, allowance } = pass;
   const [needs, held] = await Promise.all([
-    readSurvey(source, snapshot, signal),
-    pass.isFirst ? undefined : auditTree(files, pass.draft, signal),
+    fetchCopyRequirements(source, snapshot, signal),
+    pass.isFirst ? undefined : scanCopyRequirements(files, pass.draft, signal),
   ]);
   const draft = needs === undefined ? pass.draft : addWritePrivileges(pass.draft, needs, allowance);
   const device = await findRawDevice(join(draft.directory, 'rootfs'));
@@ -171,15 +171,15 @@ export async function receiveFiles(
   const hasPairs = pass.hasPairs === true && !isReplaced;
   if (isReplaced) {
     await files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
-    await files.run(diskProgram, ['remove', join(draft.directory, 'rootfs')], signal, copyMs);
+    await files.run(diskProgram, ['remove', join(draft.directory, 'rootfs')], signal, copyTimeoutMs);
   }
   if (needs?.needsArchive === true) {
-    const call = { kind: 'archive', snapshot, rights: rightsFor(needs) } as const;
+    const call = { kind: 'archive', snapshot, rights: copyPrivilegesFor(needs) } as const;
     await extractTree(sessions, draft, (until) => source(call, until), signal);
   } else
     await syncFiles(
       sessions,
-      { ...pass, draft, device, hasPairs, rights: needs && rightsFor(needs) },
+      { ...pass, draft, device, hasPairs, rights: needs && copyPrivilegesFor(needs) },
       signal,
     );
   if (pass.hasSubvolumes === undefined || pass.offer.hasDisk === true) return;
@@ -199,7 +199,7 @@ export function refuseRawArchive(): HostError {
 }
 
 /** Whether rsync can change or delete everything that an earlier pass has left in the target directory. */
-function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
+function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeCopyRequirements): boolean {
   return !held.needsArchive && (isHostRoot === true || (!held.isPrivileged && held.highestId < ids.count));
 }
 
@@ -209,13 +209,13 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
   const { device, hasPairs = false } = pass;
   const hasDisk = pass.offer.hasDisk === true || device !== undefined;
   if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
-    await markChanged(sessions, pass, signal);
+    await touchChangedFiles(sessions, pass, signal);
   // The disk is copied first, because rsync would read its holes. rsync then finds its size and time current, and skips it.
-  if (hasPairs) await prepareChanged(sessions, pass, signal);
+  if (hasPairs) await prepareChangedFilesForRsync(sessions, pass, signal);
   else if (hasDisk) {
-    await feedCommand(
+    await runWithStreamedInput(
       sessions,
-      describeReceivingBlocks(draft, device, isFirst),
+      buildReceiveBlocksCommand(draft, device, isFirst),
       (output, until) => source({ kind: 'blocks', snapshot }, until, output),
       signal,
     );
@@ -243,13 +243,13 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
  * Changes the mtime of the draft's files that have changed at the source since the last pass, so that rsync
  * cannot skip them.
  */
-export async function markChanged(
+export async function touchChangedFiles(
   sessions: SessionRunner,
   { draft, source, isChanging, rights }: Pick<SurveyedPass, 'draft' | 'isChanging' | 'rights' | 'source'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const mark = asRootOf(draft, ['bash', '-c', markScript, 'mark', draft.directory]);
-  await feedCommand(
+  const mark = asContainerRoot(draft, ['bash', '-c', markScript, 'mark', draft.directory]);
+  await runWithStreamedInput(
     sessions,
     { ...mark, doing: `receiving ${draft.directory}` },
     (_output, until) => source({ kind: 'index', isChanging, rights }, until),
@@ -273,9 +273,9 @@ export async function pullFiles(
     'source:./',
     `${draft.directory}/rootfs/`,
   ];
-  const rsync = asRootOf(draft, ['sh', '-c', clientScript, 'receive', ...args]);
+  const rsync = asContainerRoot(draft, ['sh', '-c', clientScript, 'receive', ...args]);
   const tolerated = call.isChanging ? rsyncRaces : [];
-  await feedCommand(
+  await runWithStreamedInput(
     sessions,
     { ...rsync, doing: `receiving ${draft.directory}`, tolerated },
     (output, until) => source(call, until, output),

@@ -17,7 +17,7 @@ const sizeScript = `
 } | awk '{ sum += 1536 + $1 * ($2 < 1 ? $2 : 1) } END { printf "%.0f", sum }'`;
 
 /** Answers the call `size`. */
-export function describeMeasuring(directory: string, device = ''): StreamedCommand {
+export function buildMeasureSizeCommand(directory: string, device = ''): StreamedCommand {
   return {
     program: 'nice',
     args: ['sh', '-c', sizeScript, 'size', directory, device],

@@ -8,23 +8,23 @@ import type { PoolRef, StorageStep } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import {
   findNewestTag,
-  isSent,
+  isSentBaseCopy,
   listBaseEntries,
   listSentTags,
-  nameArriving,
-  planKeepingBase,
+  namePartlyReceivedEntry,
+  planIncrementalBaseRename,
 } from './transfer-entries.ts';
 import type { TreeStreams } from './tree-streams.ts';
-import type { Reception } from './volume-transfer.ts';
+import type { ReceiveVolumeRequest } from './volume-transfer.ts';
 
-interface Search extends Pick<Reception, 'bases' | 'volume'> {
+interface Search extends Pick<ReceiveVolumeRequest, 'bases' | 'volume'> {
   readonly pool: PoolRef;
   readonly entries: readonly string[];
 }
 
 /** The inbox for streams is named like a snapshot. It cannot collide with one, because no snapshot name begins with a dot. */
-export function nameInbox(volume: string): string {
-  return nameArriving(nameSnapshot({ volume, snapshot: '.streams' }));
+export function nameStreamReceiveEntry(volume: string): string {
+  return namePartlyReceivedEntry(nameSnapshot({ volume, snapshot: '.streams' }));
 }
 
 /** Returns the tag of the newest stream that this pool has of the volume, under any of its names. */
@@ -35,8 +35,8 @@ export async function findParentStream(
 ): Promise<string | undefined> {
   const tags = bases.flatMap((name) => listSentTags(entries, name));
   for (const name of new Set([volume, ...bases])) {
-    if (!entries.includes(nameInbox(name))) continue;
-    const inbox = join(volumesOf(pool), nameInbox(name));
+    if (!entries.includes(nameStreamReceiveEntry(name))) continue;
+    const inbox = join(volumesOf(pool), nameStreamReceiveEntry(name));
     const tag = await (name === volume
       ? streams.findParent(inbox, signal)
       : streams.readParent(inbox, signal));
@@ -71,10 +71,10 @@ export async function keepTreeAsBase(
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await inspectPool(files, pool, signal);
-  const kept = planKeepingBase(entries, step);
+  const kept = planIncrementalBaseRename(entries, step);
   // The files of an existing volume of that name have other IDs.
-  if (kept === undefined || (entries.includes(step.to) && !isSent(kept.name))) return;
-  if (!isSent(kept.name)) await ids.share(step.volume, step.to);
+  if (kept === undefined || (entries.includes(step.to) && !isSentBaseCopy(kept.name))) return;
+  if (!isSentBaseCopy(kept.name)) await ids.share(step.volume, step.to);
   await files.run(
     'mv',
     ['-T', '--', join(volumesOf(pool), kept.from), join(volumesOf(pool), kept.name)],

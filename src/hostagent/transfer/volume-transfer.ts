@@ -5,8 +5,8 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
 import { minIdCount, maxIds } from '../id-map.ts';
-import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
-import type { DiskSpace } from '../storage/space-for-disk.ts';
+import type { CopyPrivileges, TreeCopyRequirements } from '../storage/content/tree-copy-requirements.ts';
+import type { DiskSpace } from '../storage/file-system-size-for-disk-file.ts';
 
 /**
  * A volume on another member or in another pool. The receiver drives a transfer by calls, and the sender only responds. A
@@ -21,20 +21,20 @@ export type VolumeSource = (
 export type TransferCall =
   /** Returns a `VolumeOffer` as JSON. */
   | { readonly kind: 'offer' }
-  /** Returns `TreeNeeds` as JSON. The calls that follow name the `rights` that those needs require. */
+  /** Returns `TreeCopyRequirements` as JSON. The calls that follow name the `rights` that those needs require. */
   | { readonly kind: 'survey'; readonly snapshot: string | undefined }
   /** Returns about how many bytes a full copy sends, as a decimal number. */
   | { readonly kind: 'size'; readonly snapshot: string | undefined }
   /** Returns the list of nested btrfs subvolumes: see `subvolumes.ts`. */
   | { readonly kind: 'subvolumes'; readonly snapshot: string | undefined }
   /** Returns a tarball of `rootfs/`, for trees that rsync cannot transfer. */
-  | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: Rights }
+  | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: CopyPrivileges }
   /** Lists the volume's files, so that the receiver can detect which have changed since its last pass. */
   | {
       readonly kind: 'index';
       readonly snapshot?: string | undefined;
       readonly isChanging: boolean;
-      readonly rights?: Rights | undefined;
+      readonly rights?: CopyPrivileges | undefined;
     }
   /** Runs the rsync protocol, which every driver supports. */
   | {
@@ -45,7 +45,7 @@ export type TransferCall =
       /** Files are compared by their checksums, regardless of their times. */
       readonly isCompared?: boolean;
       /** Absent if the receiver has not called `survey`. */
-      readonly rights?: Rights | undefined;
+      readonly rights?: CopyPrivileges | undefined;
     }
   /** Runs rsync for a peer outside the cluster: see `peer-rsync.ts`. Other members cannot make this call. */
   | { readonly kind: 'peer'; readonly snapshot: string | undefined; readonly hardLinks: boolean }
@@ -91,7 +91,7 @@ export interface VolumeOffer {
 }
 
 /** A snapshot in another cluster. Its own description is not trusted: all settings of the disk are local. */
-export interface ForeignOrigin {
+export interface CrossClusterSnapshotSource {
   readonly kind: 'foreign';
   readonly source: VolumeSource;
   /** The volume is a VM's root disk or a block volume. */
@@ -103,12 +103,12 @@ export interface ForeignOrigin {
 }
 
 /** One pass of a transfer. After a failure, the next pass resumes from the received data, which `deleteVolume` removes. */
-export interface Reception {
+export interface ReceiveVolumeRequest {
   /** The local name. An existing volume is replaced, along with its snapshots. */
   readonly volume: string;
   readonly source: VolumeSource;
   readonly offer: VolumeOffer;
-  /** Distinguishes this receiver from others of the same volume: see `tagReceiver`. */
+  /** Distinguishes this receiver from others of the same volume: see `receiverTagOf`. */
   readonly tag: string;
   /** See `VolumeSpec.sizeBytes`. The default is the size in the sender's offer. */
   readonly sizeBytes?: number | undefined;
@@ -134,7 +134,7 @@ const maxSurveyBytes = 4_096;
 /** A call must fit into a URL. */
 export const maxEncodedPath = 2_000;
 
-export function tagReceiver(name: string): string {
+export function receiverTagOf(name: string): string {
   return sha256Hex(name).slice(0, 12);
 }
 
@@ -161,11 +161,11 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
  * Asks the sender what copying the tree needs. Returns undefined if the sender's release lacks the `survey` call. Such a sender
  * rejects what it cannot send.
  */
-export async function readSurvey(
+export async function fetchCopyRequirements(
   source: VolumeSource,
   snapshot: string | undefined,
   signal: AbortSignal,
-): Promise<TreeNeeds | undefined> {
+): Promise<TreeCopyRequirements | undefined> {
   let text = '';
   try {
     for await (const chunk of source({ kind: 'survey', snapshot }, signal)) {
@@ -193,7 +193,7 @@ export async function endTransfer(source: VolumeSource, tag: string): Promise<vo
 }
 
 /** Returns the same call for a snapshot instead of its volume. */
-export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCall {
+export function toSnapshotCall(call: TransferCall, snapshot: string): TransferCall {
   return call.kind === 'offer' || call.kind === 'end' ? call : { ...call, snapshot };
 }
 

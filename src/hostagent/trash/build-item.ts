@@ -5,9 +5,9 @@ import { trashItems } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts';
-import { referToTarget } from '../../api/operation.ts';
+import { buildTargetReference } from '../../api/operation.ts';
 import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
-import { limitSettings } from '../../api/storage/snapshot-settings.ts';
+import { trimOldestSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { trashFinalizer, neverExpires } from '../../api/storage/trash.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { uidOf } from '../agent-tools.ts';
@@ -47,14 +47,14 @@ export function buildItem(
     },
     spec: {
       ...erasure,
-      of: { ...referToTarget(owner), namespace },
+      of: { ...buildTargetReference(owner), namespace },
       erasedBy: erasure.erasedBy?.slice(0, 1_024),
       erasedAt,
       inUseSince: owner.status?.diskSince ?? owner.metadata.creationTimestamp,
       expiresAt:
         erasure.reason === 'Stray' ? neverExpires : formatTimestamp(nowMs + retentionHours * 3_600_000),
       manifest: JSON.stringify(describeOwner(owner)),
-      snapshots: limitSettings(
+      snapshots: trimOldestSnapshotSettings(
         snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
         maxSettingsChars,
       ),

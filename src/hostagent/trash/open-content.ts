@@ -2,10 +2,10 @@ import { machine } from 'node:os';
 import { join } from 'node:path';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { idCountProperty } from '../../api/storage/snapshot-content.ts';
-import { readTrashDisk } from '../../api/storage/trash.ts';
+import { readTrashDiskName } from '../../api/storage/trash.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Host } from '../host.ts';
-import { describeMetadata } from '../image/describe-metadata.ts';
+import { buildMetadataTarball } from '../image/build-metadata-tarball.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../record-store.ts';
 import { locatePool } from '../storage/locate-pool.ts';
@@ -25,7 +25,7 @@ export async function openTrashContent(
   signal: AbortSignal,
 ): Promise<{ readonly metadataBytes: number; readonly content: AsyncIterable<Buffer> }> {
   const { pool: name, erasedAt, of } = item.spec;
-  const volume = readTrashDisk(item);
+  const volume = readTrashDiskName(item);
   const record = await createRecordStore<PoolRecord>(join(places.records, 'pools')).get(name);
   const { driver, pool } = (record && locatePool(storage, name, record)) ?? {};
   if (pool === undefined || driver?.pack === undefined)
@@ -39,7 +39,7 @@ export async function openTrashContent(
     description: `${of.name} from the trash`,
     ...(idCount !== undefined && { [idCountProperty]: `${idCount}` }),
   };
-  const metadata = describeMetadata({
+  const metadata = buildMetadataTarball({
     architecture: machine(),
     createdAtMs: Date.parse(erasedAt),
     properties,

@@ -1,9 +1,9 @@
 import type { Member, MemberStatusStray, MemberStatusStrayVolume } from '../../api/generated/member.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { listDiscards } from '../../api/healing/strays.ts';
+import { listStrayIdsToDiscard } from '../../api/healing/strays.ts';
 import { nameDiskOf, volumeName } from '../../api/storage/disk-names.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { isHealedWith } from '../../api/storage/trash-companions.ts';
+import { wasTrashedBySameHealing } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -57,7 +57,7 @@ export class StrayItems {
     const all = await this.#readAll();
     const roots = all.filter(({ item }) => item.spec.of.kind === 'Instance');
     const alone = all.filter(
-      (one) => !roots.includes(one) && !roots.some((root) => isHealedWith(root.item, one.item)),
+      (one) => !roots.includes(one) && !roots.some((root) => wasTrashedBySameHealing(root.item, one.item)),
     );
     const describe = ({ item: { spec } }: StrayRecord) => ({
       id: spec.disk,
@@ -104,7 +104,7 @@ export class StrayItems {
     }
     if (stored === undefined)
       await createItem(clusterApi, { ...record.item, spec: { ...spec, member: memberName } }, signal);
-    else if (listDiscards(members.get(memberName)).includes(disk)) await this.#discard(stored, signal);
+    else if (listStrayIdsToDiscard(members.get(memberName)).includes(disk)) await this.#discard(stored, signal);
     // A renamed disk cannot be adopted in place, which clients try for the other reasons.
     if (record.reason === 'PlacedElsewhere') return later;
     const facts = { uid: readManifest(record.item).metadata.uid, isDeleted: false, isDiscarded: false };
@@ -139,7 +139,7 @@ export class StrayItems {
   async #discard(root: TrashItem, signal: AbortSignal): Promise<void> {
     const all = this.#deps.trash.list();
     const isOnlyOwn = (item: TrashItem): boolean =>
-      isHealedWith(root, item) && !all.some((other) => other !== root && isHealedWith(other, item));
+      wasTrashedBySameHealing(root, item) && !all.some((other) => other !== root && wasTrashedBySameHealing(other, item));
     if (root.metadata.deletionTimestamp !== undefined) return;
     for (const item of [...all.filter(isOnlyOwn), root])
       await dropTrashItem(this.#deps, item, undefined, signal);

@@ -4,7 +4,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { DiskOwner } from './build-item.ts';
 import { renameFromTrash } from './open-content.ts';
-import { type Displacement, type Trash } from './trash.ts';
+import { type DisplacedDisk, type Trash } from './trash.ts';
 
 export interface SwapDeps extends Pick<AgentTools, 'memberName'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'has' | 'isBusy' | 'listSnapshots'>;
@@ -12,7 +12,7 @@ export interface SwapDeps extends Pick<AgentTools, 'memberName'> {
 }
 
 export const swapRecheckMs = 100;
-export const swapping = 'swapping its disk with the trash';
+export const swappingDiskMessage = 'swapping its disk with the trash';
 
 /**
  * Carries out `status.swap` for a disk that is not in use, and returns its phase. The pool alone shows how far that has come, so
@@ -44,13 +44,13 @@ export async function swapDisk(
     renameBy: id,
     leavesSnapshots: true,
   } as const;
-  if (await trash.keepDisplaced(describeFormer(owner, swap), { pool, volume, sizeBytes }, how, signal))
+  if (await trash.keepDisplaced(withReplacedDiskStatus(owner, swap), { pool, volume, sizeBytes }, how, signal))
     await renameFromTrash(disks, { pool, volume: disk, to: volume }, () => undefined, signal);
   return 'Requested';
 }
 
 /** Returns the object with the status of the disk that the swap replaces. */
-export function describeFormer<T extends DiskOwner>(
+export function withReplacedDiskStatus<T extends DiskOwner>(
   owner: T,
   { formerImageDigest, formerSince }: InstanceStatusSwap,
 ): T {
@@ -58,10 +58,10 @@ export function describeFormer<T extends DiskOwner>(
 }
 
 /** Returns how a disk that this member no longer runs goes to the trash, if a swap has left it here. */
-export function findSwapAway(
+export function findDiskDisplacedBySwap(
   current: DiskOwner | undefined,
   memberName: string,
-): Omit<Displacement, 'renameBy'> | undefined {
+): Omit<DisplacedDisk, 'renameBy'> | undefined {
   const { id, by, from } = current?.status?.swap ?? {};
   return from === memberName ? { reason: 'Swapped', erasedBy: by, group: id } : undefined;
 }

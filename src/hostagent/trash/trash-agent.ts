@@ -4,8 +4,8 @@ import type { ConditionText } from '../../api/conditions.ts';
 import { trashItems as resource, backupRestores } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { erasingReason, readTrashDisk, trashFinalizer, isStrayItem } from '../../api/storage/trash.ts';
-import { earliestNow } from '../../base/clock.ts';
+import { erasingReason, readTrashDiskName, trashFinalizer, isStrayItem } from '../../api/storage/trash.ts';
+import { nowLowerBound } from '../../base/clock.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -42,9 +42,9 @@ export async function reconcileItem(
   if (metadata.deletionTimestamp !== undefined) return erase(deps, stored, signal);
   if (status?.spaceNeeded === true)
     return dropTrashItem(deps, stored, `pool ${spec.pool} needs the space for a restore`, signal);
-  const leftMs = Date.parse(spec.expiresAt) - earliestNow(clock);
+  const leftMs = Date.parse(spec.expiresAt) - nowLowerBound(clock);
   if (leftMs <= 0) return dropTrashItem(deps, stored, undefined, signal);
-  if (!(await disks.has(spec.pool, readTrashDisk(stored), signal)))
+  if (!(await disks.has(spec.pool, readTrashDiskName(stored), signal)))
     return dropTrashItem(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);
   const message = `can be restored until ${isStrayItem(stored) ? 'it is purged' : spec.expiresAt}`;
   await reportReady(deps, stored, { status: 'True', reason: 'Kept', message }, signal);
@@ -92,7 +92,7 @@ async function renameDisk(
 ): Promise<WorkResult | undefined> {
   const { disks } = deps;
   const { pool } = stored.spec;
-  const volume = readTrashDisk(stored);
+  const volume = readTrashDiskName(stored);
   const request = { doing: 'restoring it from the trash', wake: () => deps.wake(stored) };
   if (disks.isBusy(volume) || disks.isBusy(to)) return soon;
   if (await disks.has(pool, volume, signal)) {
@@ -120,7 +120,7 @@ async function erase(
   const { clusterApi, disks } = deps;
   const { namespace = '', finalizers = [] } = stored.metadata;
   if (!finalizers.includes(trashFinalizer)) return undefined;
-  const volume = readTrashDisk(stored);
+  const volume = readTrashDiskName(stored);
   const [owner, home] = await Promise.all([
     findOwner(deps, volume, signal),
     clusterApi.get(namespaces, { name: namespace }, signal),
@@ -145,7 +145,7 @@ async function erase(
   const isNamedAgain = deps.items
     .list()
     .filter(({ spec }) => spec.member === stored.spec.member && spec.pool === stored.spec.pool)
-    .some((one) => one.metadata.deletionTimestamp === undefined && readTrashDisk(one) === volume);
+    .some((one) => one.metadata.deletionTimestamp === undefined && readTrashDiskName(one) === volume);
   if ((owner === undefined || isDeleted) && !isNamedAgain) {
     const scope = {
       isForAll: true,

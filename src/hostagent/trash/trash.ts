@@ -15,7 +15,7 @@ import {
   defaultRetentionHours,
   isStrayItem,
 } from '../../api/storage/trash.ts';
-import { latestNow } from '../../base/clock.ts';
+import { nowUpperBound } from '../../base/clock.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -42,14 +42,14 @@ interface Place {
 }
 
 /** The arguments with which a storage step and its job put the content that they replace into the trash. */
-export interface Keeping {
+export interface KeepInTrashOptions {
   readonly keepAs: string | undefined;
   /** Creates the TrashItem. Call it after the storage step, and before that step is recorded as done. */
   readonly record: () => Promise<void>;
 }
 
 /** A disk that goes to the trash although its object was not deleted on this member. */
-export interface Displacement extends Pick<Erasure, 'erasedBy' | 'group' | 'reason'> {
+export interface DisplacedDisk extends Pick<Erasure, 'erasedBy' | 'group' | 'reason'> {
   /** Set if the object needs the disk's name again. It tells this disk from its others, and is the same in each attempt. */
   readonly renameBy: string | undefined;
   readonly leavesSnapshots?: boolean;
@@ -104,7 +104,7 @@ export class Trash {
   async keepDisplaced(
     owner: DiskOwner,
     place: Place,
-    { renameBy, leavesSnapshots = false, ...cause }: Displacement,
+    { renameBy, leavesSnapshots = false, ...cause }: DisplacedDisk,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { disks } = this.#deps;
@@ -154,7 +154,7 @@ export class Trash {
   }
 
   /** Keeps the disk that a rebuild or the restore of a snapshot replaces. `target` identifies the new content. */
-  keepReplaced(owner: DiskOwner, place: Place, reason: 'Rebuilt' | 'Restored', target: string): Keeping {
+  keepReplaced(owner: DiskOwner, place: Place, reason: 'Rebuilt' | 'Restored', target: string): KeepInTrashOptions {
     const { clusterApi, disks } = this.#deps;
     if (!this.takes(owner)) return { keepAs: undefined, record: () => Promise.resolve() };
     const { metadata, status } = owner;
@@ -225,7 +225,7 @@ export class Trash {
   ): Promise<void> {
     const { clock, clusterApi, disks, events, memberName } = this.#deps;
     const member = (await disks.isShared(pool)) ? undefined : memberName;
-    const times = { nowMs: latestNow(clock), retentionHours: this.#readHours() || defaultRetentionHours };
+    const times = { nowMs: nowUpperBound(clock), retentionHours: this.#readHours() || defaultRetentionHours };
     const item = buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes });
     this.#expect(disk);
     await createItem(clusterApi, item, signal);

@@ -1,5 +1,5 @@
 import { isAccessible } from '../../base/is-accessible.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { readText } from '../exec/read-text.ts';
 import type { UpdateRun } from './plan-update.ts';
@@ -72,5 +72,5 @@ export function createHostSystem(commands: CommandRunner): HostSystem {
 /** Returns the first error, without any credentials in a repository's URL. */
 export function describeFailure(log: string): string {
   const line = /^(?:E: |dpkg: error ).*/m.exec(log)?.[0].replaceAll(/\/\/[^/\s]*@/g, '//') ?? 'apt failed';
-  return `${briefLine(line, 300).replace(/[:.]$/, '')}; see "journalctl -u muster-update" on that host`;
+  return `${sanitizeAndTruncateLine(line, 300).replace(/[:.]$/, '')}; see "journalctl -u muster-update" on that host`;
 }

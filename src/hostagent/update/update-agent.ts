@@ -8,7 +8,7 @@ import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from 
 import type { RecordStore } from '../record-store.ts';
 import type { HostSystem } from './host-system.ts';
 import { planUpdate, type UpdateRecord } from './plan-update.ts';
-import { readUpgradeWorld } from '../../runtime/read-upgrade-world.ts';
+import { readUpgradeInputs } from '../../runtime/read-upgrade-inputs.ts';
 
 export interface UpdateAgentDeps extends AgentTools {
   readonly members: Pick<Informer<Member>, 'get'>;
@@ -79,7 +79,7 @@ async function executeUpdate(
   const run = await system.observeUpdate(signal);
   const needsReboot = (await deps.findRebootReason()) !== undefined;
   // Queries the API, not the cache: a member that is cut off, or whose upgrade was cancelled, must not reboot.
-  const world = await readUpgradeWorld(clusterApi, signal);
+  const world = await readUpgradeInputs(clusterApi, signal);
   const { spec, status } = world.members.find(({ metadata }) => metadata.name === memberName) ?? {};
   const plan = planUpdate({
     request,

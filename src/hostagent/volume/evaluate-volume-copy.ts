@@ -1,6 +1,6 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries, type Move } from '../../api/placement/move.ts';
+import { moveIncludesVolume, type Move } from '../../api/placement/move.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
 /**
@@ -15,7 +15,7 @@ export function evaluateVolumeCopy(
 ): 'keep' | 'remove' | 'unknown' {
   if (isDiscarded === true) return 'remove';
   const status = volume?.status ?? {};
-  const targets = [status.member, status.move?.to, carries(move, volume) ? move?.to : undefined];
+  const targets = [status.member, status.move?.to, moveIncludesVolume(move, volume) ? move?.to : undefined];
   if (targets.includes(memberName)) return 'keep';
   if ((status.epoch ?? 0) > epoch) return isTrue(status, 'Ready') ? 'remove' : 'keep';
   // If the volume was never handed over, its source still has it.
@@ -23,7 +23,7 @@ export function evaluateVolumeCopy(
 }
 
 /** Whether the local files are only a copy, although a stale cache or an old backup assigns the volume to this member. */
-export function isOnlyLocalCopy(record: VolumeRecord | undefined, { status }: StorageVolume): boolean {
+export function isNonAuthoritativeCopy(record: VolumeRecord | undefined, { status }: StorageVolume): boolean {
   return (
     record?.isDiscarded === true || (record?.arrivesWith !== undefined && record.epoch !== status?.epoch)
   );

@@ -1,20 +1,20 @@
 import { storageVolumes as resource } from '../../api/generated/resources.ts';
 import type { StorageVolume, StorageVolumeStatusMove } from '../../api/generated/storage-volume.ts';
-import { movesAlone } from '../../api/placement/move.ts';
+import { isVolumeMovingAlone } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { Arrivals } from '../move/arrivals.ts';
+import type { IncomingMoveJobs } from '../move/arrivals.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import { listVolumeUsers } from './volume-users.ts';
 
 export interface MoveVolumeDeps extends AgentTools {
   readonly arrivingVolumes: Pick<Informer<StorageVolume>, 'get'>;
-  readonly arrivals: Pick<Arrivals, 'drop' | 'ensure'>;
+  readonly arrivals: Pick<IncomingMoveJobs, 'drop' | 'ensure'>;
   readonly copies: Pick<VolumeCopies, 'receiveOne'>;
   readonly disks: Pick<InstanceDisks, 'isBusy'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'observe'>;
@@ -52,7 +52,7 @@ export async function fetchVolume(
   const move = stored?.status?.move;
   // Prefixed, because instances use their bare keys.
   const arrival = `volume ${key}`;
-  if (stored === undefined || !movesAlone(stored) || move?.phase !== 'Copying') {
+  if (stored === undefined || !isVolumeMovingAlone(stored) || move?.phase !== 'Copying') {
     await arrivals.drop(arrival);
     return undefined;
   }

@@ -12,11 +12,11 @@ import { parseInstanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { locateSnapshot, isSnapshotGone } from '../snapshot/locate-snapshot.ts';
 import type { Trash } from '../trash/trash.ts';
-import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
-import { isVolumeStillOwn } from './take-over-volume.ts';
+import { isVolumeLockedByMove, type HeldVolumeDeps } from './is-volume-locked-by-move.ts';
+import { isVolumeStillPlacedHere } from './take-over-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
-import { listUsersEverywhere, listVolumeUsers } from './volume-users.ts';
-import { awaitsStart } from '../../api/storage/disk-requests.ts';
+import { listVolumeUsersClusterWide, listVolumeUsers } from './volume-users.ts';
+import { mustReportOperationStarted } from '../../api/storage/disk-requests.ts';
 
 export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clusterApi' | 'events'> {
   /** The snapshots on this member. */
@@ -63,16 +63,16 @@ export async function restoreVolume(
   }
   const doing = `restoring snapshot ${restore.snapshot}`;
   const users = await (stored.status?.scope === 'Cluster'
-    ? listUsersEverywhere(deps, stored, signal)
+    ? listVolumeUsersClusterWide(deps, stored, signal)
     : listVolumeUsers(deps.instances, path, signal));
   if (users.length > 0) {
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
-  // Report the volume as not ready first, so that no new start uses it. `StartGate` blocks starts that are already planned.
-  if (findCondition(stored.status, readyCondition)?.status !== 'False' || awaitsStart(stored))
+  // Report the volume as not ready first, so that no new start uses it. `InstanceStartLock` blocks starts that are already planned.
+  if (findCondition(stored.status, readyCondition)?.status !== 'False' || mustReportOperationStarted(stored))
     return { status: 'False', reason: 'Restoring', message: doing };
-  if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
+  if (!(await isVolumeStillPlacedHere(deps, stored, signal)) || isVolumeLockedByMove(deps, keyOf(stored)))
     return { status: 'False', reason: 'Restoring', message: `${doing}: waiting until it has moved` };
   const own = { pool: record.pool, volume: id, sizeBytes: record.sizeBytes };
   const keeping = deps.trash.keepReplaced(stored, own, 'Restored', restore.snapshot);

@@ -3,7 +3,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { VolumeSpec } from '../storage/driver.ts';
-import { spaceForDisk, type DiskSpace } from '../storage/space-for-disk.ts';
+import { fileSystemSizeForDiskFile, type DiskSpace } from '../storage/file-system-size-for-disk-file.ts';
 
 /** Returns a block volume's size, rounded up to whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
@@ -12,7 +12,7 @@ export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']):
 
 function volumeSizeOf(spec: StorageVolume['spec']): number | undefined {
   const diskBytes = diskBytesOf(spec);
-  if (diskBytes !== undefined) return spaceForDisk({ diskBytes });
+  if (diskBytes !== undefined) return fileSystemSizeForDiskFile({ diskBytes });
   return spec.size === undefined ? undefined : parseBytes(spec.size);
 }
 

@@ -7,7 +7,7 @@ import { orAborted } from '../../base/or-aborted.ts';
 import { type AgentTools, commitStatus } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { RecordStore } from '../record-store.ts';
-import { type SwapDeps, swapDisk, swapping } from '../trash/swap-disk.ts';
+import { type SwapDeps, swapDisk, swappingDiskMessage } from '../trash/swap-disk.ts';
 import type { RestoreVolumeDeps } from './restore-volume.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -28,13 +28,13 @@ export async function swapVolume(
 ): Promise<ConditionText | undefined> {
   const { disks, instances, records } = deps;
   const { epoch, path = '', restored } = stored.status ?? {};
-  const underWay = { status: 'False', reason: 'Restoring', message: swapping } as const;
+  const underWay = { status: 'False', reason: 'Restoring', message: swappingDiskMessage } as const;
   // No instance starts with a volume that is not ready. The gate waits for the starts that are already planned.
   if (findCondition(stored.status, readyCondition)?.reason !== underWay.reason) return underWay;
-  using closure = disks.gate.close(path, swapping);
+  using closure = disks.gate.close(path, swappingDiskMessage);
   await orAborted(closure.settled, signal);
   if ((await listVolumeUsers(instances, path, signal)).length > 0)
-    return { ...underWay, message: `${swapping}: waiting until no instance runs with it` };
+    return { ...underWay, message: `${swappingDiskMessage}: waiting until no instance runs with it` };
   const id = volumeIdOf(stored);
   const phase = await swapDisk(
     deps,

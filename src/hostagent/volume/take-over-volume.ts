@@ -1,7 +1,7 @@
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { members, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isWrittenOff } from '../../api/healing/outage.ts';
+import { mayTakeOverSharedDisks } from '../../api/healing/outage.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
@@ -29,7 +29,7 @@ export async function takeOverVolume(
   const { pool } = stored.spec;
   const volume = volumeIdOf(stored);
   if (stored.status?.recovery !== undefined && (await isRecoverable(deps, stored))) {
-    const claim = { pool, volume, mayBreak: () => isVolumeStillOwn(deps, stored, signal) };
+    const claim = { pool, volume, mayBreak: () => isVolumeStillPlacedHere(deps, stored, signal) };
     if (!(await recoverDisk(deps, stored, claim, signal)))
       return { status: 'False', reason: 'Making', message: `taking it over in pool ${pool}` };
   }
@@ -46,8 +46,8 @@ export async function takeOverVolume(
       formerMembers.map((name) => deps.clusterApi.get(members, { name }, signal)),
     );
     return (
-      (holders.some(isWrittenOff) || isOverdue(deps, stored, record)) &&
-      isVolumeStillOwn(deps, stored, signal)
+      (holders.some(mayTakeOverSharedDisks) || isOverdue(deps, stored, record)) &&
+      isVolumeStillPlacedHere(deps, stored, signal)
     );
   };
   if (!(await claimVolume(disks, { pool, volume, mayBreak }, signal)))
@@ -93,7 +93,7 @@ function describeArrived({ status }: StorageVolume): ConditionText | undefined {
 }
 
 /** Queries the API, because a member that is cut off from the cluster may still reach the pool. */
-export async function isVolumeStillOwn(
+export async function isVolumeStillPlacedHere(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
   { metadata, status }: StorageVolume,
   signal: AbortSignal,

@@ -3,7 +3,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { parseKey } from '../../api/resource.ts';
 import { nameStrayGroup } from '../../api/storage/trash-companions.ts';
 import type { AgentTools } from '../agent-tools.ts';
-import { describeFormer, findSwapAway } from '../trash/swap-disk.ts';
+import { withReplacedDiskStatus, findDiskDisplacedBySwap } from '../trash/swap-disk.ts';
 import { type Trash } from '../trash/trash.ts';
 import { keyOfVolumeId } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -38,13 +38,13 @@ export function trashStrayVolume(
   const how = {
     reason: 'Stray',
     group: healed && nameStrayGroup(healed.instance),
-    ...findSwapAway(volume, memberName),
+    ...findDiskDisplacedBySwap(volume, memberName),
     renameBy: volume && `epoch ${epoch}`,
   } as const;
   const known = volume ?? describeLost(id, record);
   const owner = { ...known, status: { ...known.status, member: memberName } };
   return trash.keepDisplaced(
-    swap ? describeFormer(owner, swap) : owner,
+    swap ? withReplacedDiskStatus(owner, swap) : owner,
     { pool, volume: id, sizeBytes },
     how,
     signal,

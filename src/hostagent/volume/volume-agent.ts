@@ -1,4 +1,4 @@
-import { beginsEmpty } from '../../api/instance/adoption.ts';
+import { startsWithEmptyDisk } from '../../api/instance/adoption.ts';
 import { describeAwaitedBackup } from '../../api/cluster/backup.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -13,14 +13,14 @@ import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { findRestore } from '../instance/disk/restore-disk.ts';
+import { findPendingRestore } from '../instance/disk/restore-disk.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
 import { swapRecheckMs } from '../trash/swap-disk.ts';
 import type { Trash } from '../trash/trash.ts';
-import { isOnlyLocalCopy } from './evaluate-volume-copy.ts';
+import { isNonAuthoritativeCopy } from './evaluate-volume-copy.ts';
 import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
-import { describeMisplaced } from './describe-misplaced.ts';
+import { buildCannotMoveCondition } from './build-cannot-move-condition.ts';
 import { swapVolume } from './swap-volume.ts';
 import { takeOverVolume } from './take-over-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
@@ -30,9 +30,9 @@ import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
 import { describeRawDisk } from '../storage/raw/raw-device.ts';
 import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-volume.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { movesAlone } from '../../api/placement/move.ts';
+import { isVolumeMovingAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
-import { findErasing, reportReplacement, dateReplacement } from '../../api/storage/disk-requests.ts';
+import { findDiskReplacingOperation, reportDiskReplacement, recordDiskReplacementTime } from '../../api/storage/disk-requests.ts';
 
 export interface VolumeAgentDeps
   extends
@@ -150,12 +150,12 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     await report(deps, stored, { status: 'False', reason: 'PoolNotReady', message, isStalled }, signal);
     return { recheckMs: takeUpRecheckMs };
   }
-  const path = isOnlyLocalCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
-  if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
-  const restore = findRestore(stored, record);
+  const path = isNonAuthoritativeCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
+  if (path !== undefined && isVolumeMovingAlone(stored)) return releaseVolume(deps, stored, path, signal);
+  const restore = findPendingRestore(stored, record);
   // A crash during a restore may leave the volume renamed for the trash, with no replacement yet. Use the path from the status
   // then.
-  const restoredPath = path ?? (isOnlyLocalCopy(record, stored) ? undefined : stored.status?.path);
+  const restoredPath = path ?? (isNonAuthoritativeCopy(record, stored) ? undefined : stored.status?.path);
   if (restoredPath !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {
       deps.wake(keyOf(stored));
@@ -202,7 +202,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
 }
 
 function describeMade(stored: StorageVolume): ConditionText {
-  return describeMisplaced(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
+  return buildCannotMoveCondition(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
 }
 
 /** A deleted volume keeps serving its users until the last is gone. The message lists them. */
@@ -231,7 +231,7 @@ async function ensureRecord(
     createdAt: stored.metadata.creationTimestamp,
     contentType: spec.contentType,
     // Until a restore Operation is reported as done, only this record shows that the restore has happened.
-    restored: findErasing(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
+    restored: findDiskReplacingOperation(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };
   const isNews = !isMade || before.sizeBytes !== sizeBytes;
@@ -263,7 +263,7 @@ async function findOrigin(
       (await findFiles(deps, namespace, digest)) ?? { status: 'False', ...describeAwaitedBackup(backup) }
     );
   }
-  if (spec.from === undefined || beginsEmpty(spec)) return { kind: 'nothing' };
+  if (spec.from === undefined || startsWithEmptyDisk(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;
@@ -341,8 +341,8 @@ async function report(
   const status = (draft.status ??= {});
   Object.assign(status, made);
   const waiting = ready.isStalled === true ? 'Blocked' : 'Waiting';
-  reportReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
-  dateReplacement(stored, status, clock.now());
+  reportDiskReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
+  recordDiskReplacementTime(stored, status, clock.now());
   setAgentCondition(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   if (

@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries, isJoinedBy } from '../../api/placement/move.ts';
+import { moveIncludesVolume, isVolumeOpenedByMoveTarget } from '../../api/placement/move.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { keyOf, parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -12,10 +12,10 @@ import type { ReportProgress } from '../jobs.ts';
 import { readMoveOffer } from '../move/read-move-offer.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, tagReceiver } from '../transfer/volume-transfer.ts';
-import { describeJoined } from '../move/joined-disks.ts';
+import { endTransfer, receiverTagOf } from '../transfer/volume-transfer.ts';
+import { toLiveMigratedVolume } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
-import { settleOrphan, type Orphan, type OrphanDeps } from './settle-orphan.ts';
+import { reconcileOrphanedVolume, type Orphan, type OrphanDeps } from './reconcile-orphaned-volume.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from './trash-stray-volume.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
@@ -87,7 +87,7 @@ export class VolumeCopies {
         await disks.detach(pool, id, signal);
         return disks.join(pool, id, signal);
       };
-      joined.push(describeJoined(volume, await this.#whileBusy(volume, open, signal)));
+      joined.push(toLiveMigratedVolume(volume, await this.#whileBusy(volume, open, signal)));
     }
     return joined;
   }
@@ -116,7 +116,7 @@ export class VolumeCopies {
       if (keyOfVolumeId(id) === key && !known.includes(id)) strays.set(id, undefined);
     let result: WorkResult | undefined;
     for (const orphan of orphans)
-      if (!(await settleOrphan(this.#deps, orphan, signal))) result = { recheckMs };
+      if (!(await reconcileOrphanedVolume(this.#deps, orphan, signal))) result = { recheckMs };
     for (const id of ids) {
       if (this.#busy.has(id)) continue;
       this.#busy.add(id);
@@ -136,7 +136,7 @@ export class VolumeCopies {
     const untilMs = clock.monotonicMs() + announceMs;
     while (clock.monotonicMs() < untilMs) {
       const volume = await clusterApi.get(storageVolumes, { namespace, name }, signal);
-      if (volume?.status?.move?.to === memberName && carries(status?.move, volume)) return volume;
+      if (volume?.status?.move?.to === memberName && moveIncludesVolume(status?.move, volume)) return volume;
       await clock.sleep(lookEveryMs, signal);
     }
     throw new HostError('Unavailable', `fetching volume ${name}: its status shows no move to this member`);
@@ -159,7 +159,7 @@ export class VolumeCopies {
     await this.#ensureSpace(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
     await records.put(id, { ...record, isMade: false });
-    const reception = { volume: id, source, offer, tag: tagReceiver(memberName), isChanging: !isLast };
+    const reception = { volume: id, source, offer, tag: receiverTagOf(memberName), isChanging: !isLast };
     const keepsBase = carrier?.spec.standby !== undefined;
     await disks.receive(
       pool,
@@ -206,7 +206,7 @@ export class VolumeCopies {
     if (await this.#deps.disks.isShared(pool))
       return (
         volume?.status?.member !== memberName &&
-        !isJoinedBy(carrier?.status?.move, named.name, memberName) &&
+        !isVolumeOpenedByMoveTarget(carrier?.status?.move, named.name, memberName) &&
         this.#letGo(id, pool, signal)
       );
     const isStray = volume?.status?.member !== memberName && isLeftBehind(record, volume);
@@ -255,7 +255,7 @@ export class VolumeCopies {
   async #callOff(volume: StorageVolume | undefined): Promise<void> {
     if (volume?.status?.member === undefined) return;
     using remote = this.#deps.openRemoteSource(volume.status.member, storageVolumes, volume);
-    await endTransfer(remote.source, tagReceiver(this.#deps.memberName));
+    await endTransfer(remote.source, receiverTagOf(this.#deps.memberName));
   }
 
   /** Returns true once nothing is left of the copy. */

@@ -25,7 +25,7 @@ export async function listVolumeUsers(
 }
 
 /** Returns the names of the instances that may be running with the volume on any member, according to the API. */
-export async function listUsersEverywhere(
+export async function listVolumeUsersClusterWide(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
   { metadata: { name, namespace = 'default' } }: StorageVolume,
   signal: AbortSignal,

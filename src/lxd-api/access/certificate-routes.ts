@@ -6,7 +6,7 @@ import {
 import type { Identity } from '../../api/generated/identity.ts';
 import { identities } from '../../api/generated/resources.ts';
 import { mastersGroup } from '../../api/names.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import {
   addTrustedClient,
   bindProjects,
@@ -19,7 +19,7 @@ import { isTrusted, type Call, type RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, listObjects } from '../objects.ts';
-import { created, LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
+import { createdResponse, LxdError, notFound, notSupported, syncResponse, type Reply } from '../reply.ts';
 import { dropCredential, issueToken, trustTokens, logIn } from './trust-tokens.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
 
@@ -86,7 +86,7 @@ async function listCertificates(call: Call): Promise<Reply> {
 
 async function showCertificate(call: Call): Promise<Reply> {
   const { view } = await getTrusted(call);
-  return sync(view, etagOf(view));
+  return syncResponse(view, etagOf(view));
 }
 
 async function addCertificate(call: Call): Promise<Reply> {
@@ -109,7 +109,7 @@ async function addCertificate(call: Call): Promise<Reply> {
     throw new LxdError(409, 'Certificate already in trust store');
   const name = client.name || fingerprint.slice(0, 12);
   await addTrustedClient(call, { ...client, name }, { certificates: [{ name, certificate }] });
-  return created(pathOf(['certificates', fingerprint]));
+  return createdResponse(pathOf(['certificates', fingerprint]));
 }
 
 async function changeCertificate(call: Call): Promise<Reply> {
@@ -142,7 +142,7 @@ async function changeCertificate(call: Call): Promise<Reply> {
     identity,
     view.projects.filter((project) => !projects.includes(project)),
   );
-  return sync();
+  return syncResponse();
 }
 
 async function removeCertificate(call: Call): Promise<Reply> {
@@ -151,13 +151,13 @@ async function removeCertificate(call: Call): Promise<Reply> {
     ...spec,
     certificates: spec.certificates?.filter(({ certificate }) => certificate !== view.certificate),
   }));
-  return sync();
+  return syncResponse();
 }
 
 /** Parses a trusted client from a request. `kept` is the existing entry, which supplies the fields that a PATCH leaves out. */
 function readClient(body: Body, kept?: CertificateView): TrustedClient {
   const type = body.text('type') ?? 'client';
-  if (type !== 'client') throw notSupported(`A certificate of the type "${briefLine(type, 40)}"`);
+  if (type !== 'client') throw notSupported(`A certificate of the type "${sanitizeAndTruncateLine(type, 40)}"`);
   const projects = [
     ...new Set(body.texts('projects')?.map((name) => toObjectName(name, 'project')) ?? kept?.projects),
   ];

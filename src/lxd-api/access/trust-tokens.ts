@@ -12,8 +12,8 @@ import {
 } from '../../runtime/trusted-clients.ts';
 import type { Call, HttpsFacts, RouteGroup, LxdOperation } from '../call.ts';
 import { changeObject, listIfAllowed, listObjects } from '../objects.ts';
-import { LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 
 const lifeMs = 24 * 3_600_000;
@@ -59,11 +59,11 @@ export async function logIn(
   if (password === '') throw new LxdError(403, 'not authorized');
   if (certificate === undefined) throw new LxdError(400, 'No client certificate provided');
   if (typeof secret !== 'string') {
-    const name = briefLine(given ?? caller.address ?? 'client', 63);
+    const name = sanitizeAndTruncateLine(given ?? caller.address ?? 'client', 63);
     await server.trustByPassword({ address: caller.address, certificate, name, password }, signal);
-    return sync();
+    return syncResponse();
   }
-  if (await server.redeemToken(secret, certificate, signal)) return sync();
+  if (await server.redeemToken(secret, certificate, signal)) return syncResponse();
   throw new LxdError(403, 'No matching certificate add operation found: the token is wrong, used or expired');
 }
 

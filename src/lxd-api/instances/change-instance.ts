@@ -5,8 +5,8 @@ import type { Operation } from '../../api/generated/operation.ts';
 import { instances, profiles, operations } from '../../api/generated/resources.ts';
 import {
   classifyProgress,
-  evaluateChange,
-  findUnresolved,
+  evaluateChangeProgress,
+  findSpecRejection,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
 import { findNewDuplicateNics } from '../../api/network/duplicate-nics.ts';
@@ -15,7 +15,7 @@ import { applyMergePatch } from '../../base/merge-patch.ts';
 import {
   showInstance,
   showStatus,
-  showWritable,
+  showWritableFields,
   type ReferencedObjects,
 } from '../../lxd/views/instance-view.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
@@ -23,7 +23,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, getObject, listIfAllowed } from '../objects.ts';
-import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
+import { LxdError, notSupported, syncResponse, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import {
   createOperation,
@@ -31,13 +31,13 @@ import {
   endOperation,
   followInstance,
   followOperation,
-  startOn,
+  startInstanceOperation,
 } from './follow.ts';
-import { grantNew, revokeAutomatic } from './grants.ts';
+import { grantNewHostAccess, revokeAutomaticGrant } from './grants.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot } from './snapshot-routes.ts';
-import { readLayer, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
-import { formatSettings, withSettingsOf } from '../../api/storage/snapshot-settings.ts';
+import { readConfigAndDevices, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-config-and-devices.ts';
+import { formatSettings, withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { removeAndWait } from '../resources/writes.ts';
 
@@ -61,26 +61,26 @@ export async function changeInstance(call: Call): Promise<Reply> {
   let before = instance;
   const changed = await changeObject(call, instances, instance, async (stored) => {
     const wanted = await applyBody(call, (before = stored), body, isPatch);
-    await grantNew(call, [[stored, wanted]]);
+    await grantNewHostAccess(call, [[stored, wanted]]);
     return wanted;
   });
-  const run = (waiting: Call): Promise<void> => followChange(waiting, before, changed);
-  if (!isPatch) return startOn(call, instance, 'Updating instance', run);
+  const run = (waiting: Call): Promise<void> => awaitChangeOrRevert(waiting, before, changed);
+  if (!isPatch) return startInstanceOperation(call, instance, 'Updating instance', run);
   await run(call).catch((error: unknown) => {
     throw error instanceof Error && error.name === 'Error' ? new LxdError(500, error.message) : error;
   });
-  return sync();
+  return syncResponse();
 }
 
 async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
   const around =
     isPatch && isSelfContained(call, body) ? nothingAround : await readRelatedObjects(call, [stored]);
-  const shown = showWritable(stored, around);
+  const shown = showWritableFields(stored, around);
   checkEtag(call, etagOf(shown));
   const kept = isPatch ? shown : undefined;
   const ephemeral = body.flag('ephemeral') ?? kept?.ephemeral ?? false;
   const wanted = {
-    ...readLayer(body, kept),
+    ...readConfigAndDevices(body, kept),
     ephemeral,
     profiles: readProfiles(body) ?? kept?.profiles ?? [],
   };
@@ -113,7 +113,7 @@ function needsMember(before: Instance, changed: Instance): boolean {
 }
 
 /** Waits for a change, and reverts it if it cannot be resolved or applied, because LXD does not store a failed change. */
-export async function followChange(
+export async function awaitChangeOrRevert(
   call: Call,
   before: Instance,
   changed: Instance,
@@ -124,12 +124,12 @@ export async function followChange(
   const after = await followInstance(call, changed, evaluateApplied, timeoutMs).catch(
     async (error: unknown) => {
       const current = await getObject(call, instances, changed.metadata.name);
-      if ((findNewFailure(current) ?? findUnresolved(current)) === undefined) throw error;
+      if ((findNewFailure(current) ?? findSpecRejection(current)) === undefined) throw error;
       return current;
     },
   );
-  const problem = after && (findUnresolved(after) ?? findNewFailure(after));
-  if (after === undefined || problem === undefined || problem === findUnresolved(before)) return;
+  const problem = after && (findSpecRejection(after) ?? findNewFailure(after));
+  if (after === undefined || problem === undefined || problem === findSpecRejection(before)) return;
   const undo = mergeDiff(changed.spec, before.spec) ?? {};
   await changeObject(call, instances, after, (stored) =>
     stored.metadata.generation === changed.metadata.generation
@@ -145,7 +145,7 @@ function evaluateApplied(current: Instance): Progress {
   const isOver =
     ['NoAddress', ...deviceFaults].includes(reason ?? '') &&
     observedGeneration === current.metadata.generation;
-  return isOver ? { kind: 'done' } : evaluateChange(current);
+  return isOver ? { kind: 'done' } : evaluateChangeProgress(current);
 }
 
 function findFailure({ status }: Instance): string | undefined {
@@ -165,7 +165,7 @@ async function restoreInstance(call: Call, instance: Instance, name: string): Pr
     withSettings: snapshot.spec.settings === undefined ? undefined : true,
   });
   call.onFailure((lasting) => takeBackRestore(lasting, instance, operation));
-  return startOn(call, instance, 'Restoring snapshot', (lasting) =>
+  return startInstanceOperation(call, instance, 'Restoring snapshot', (lasting) =>
     followUntilApplied(lasting, instance, operation),
   );
 }
@@ -175,7 +175,7 @@ async function takeBackRestore(call: Call, before: Instance, operation: Operatio
   await removeAndWait(call, operations, operation);
   await changeObject(call, instances, await getObject(call, instances, before.metadata.name), (stored) =>
     readDiskID(stored) === operation.spec.diskID
-      ? (withSettingsOf(stored, { spec: { settings: formatSettings(before) } }) ?? stored)
+      ? (withSnapshotSettings(stored, { spec: { settings: formatSettings(before) } }) ?? stored)
       : stored,
   );
 }
@@ -193,7 +193,7 @@ export async function rebuildInstance(call: Call): Promise<Reply> {
   body.finish();
   if (source.text('type') !== 'image') throw notSupported('A rebuild without an image');
   if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be rebuilt');
-  return startOn(call, instance, 'Rebuilding instance', async (lasting, report) => {
+  return startInstanceOperation(call, instance, 'Rebuilding instance', async (lasting, report) => {
     const image = await resolveImage(lasting, source, instance.spec.type ?? 'container', (text) =>
       report({ download_progress: text }),
     );
@@ -212,9 +212,9 @@ export async function deleteInstance(call: Call): Promise<Reply> {
   // Add a deletion timestamp, because the version that was read before the deletion has none yet.
   const evaluate = (current: Instance) =>
     classifyProgress({ ...current, metadata: { deletionTimestamp: '', ...current.metadata } });
-  return startOn(call, instance, 'Deleting instance', async (lasting) => {
+  return startInstanceOperation(call, instance, 'Deleting instance', async (lasting) => {
     await followInstance(lasting, instance, evaluate);
-    await revokeAutomatic(lasting, instance);
+    await revokeAutomaticGrant(lasting, instance);
   });
 }
 

@@ -2,9 +2,9 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import {
-  evaluateFrozen,
-  evaluateRunning,
-  findUnresolved,
+  evaluateFreezeProgress,
+  evaluateStartStopProgress,
+  findSpecRejection,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
@@ -16,8 +16,8 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { createOperation, endOperation, followInstance, followOperation, startOn } from './follow.ts';
-import { revokeAutomatic } from './grants.ts';
+import { createOperation, endOperation, followInstance, followOperation, startInstanceOperation } from './follow.ts';
+import { revokeAutomaticGrant } from './grants.ts';
 import { getInstance } from './read-related-objects.ts';
 
 interface StateChange {
@@ -53,7 +53,7 @@ export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const change = readChange(body);
   const { description } = actions[change.action];
-  return startOn(call, instance, description, (lasting) => applyStateChange(lasting, instance, change));
+  return startInstanceOperation(call, instance, description, (lasting) => applyStateChange(lasting, instance, change));
 }
 
 /** `PUT /instances`, for `lxc stop --all`. */
@@ -126,7 +126,7 @@ async function restart(call: Call, instance: Instance, { force, timeoutMs }: Sta
 }
 
 async function freeze(call: Call, instance: Instance): Promise<void> {
-  await followInstance(call, await patch(call, instance, { spec: { frozen: true } }), evaluateFrozen);
+  await followInstance(call, await patch(call, instance, { spec: { frozen: true } }), evaluateFreezeProgress);
 }
 
 async function stop(call: Call, instance: Instance, change: StateChange): Promise<void> {
@@ -134,14 +134,14 @@ async function stop(call: Call, instance: Instance, change: StateChange): Promis
   const stopped = await followInstance(call, changed, evaluateStop, change.timeoutMs);
   if (stopped?.spec.ephemeral === true)
     await waitFor(call, instances, stopped, () => 'deleting the ephemeral instance');
-  if (instance.spec.ephemeral === true) await revokeAutomatic(call, instance);
+  if (instance.spec.ephemeral === true) await revokeAutomaticGrant(call, instance);
 }
 
 /** A failed instance that does not run counts as stopped. Otherwise `lxc delete --force`, which stops it first, could not delete it. */
 function evaluateStop(current: Instance): Progress {
   const running = findCondition(current.status, 'Running');
   const isDown = running?.status === 'False' && running.observedGeneration === current.metadata.generation;
-  return isDown && current.status?.state === 'Error' ? { kind: 'done' } : evaluateRunning(current, false);
+  return isDown && current.status?.state === 'Error' ? { kind: 'done' } : evaluateStartStopProgress(current, false);
 }
 
 /** Reverts `spec.running` if the start fails, because in LXD such an instance stays stopped. */
@@ -162,9 +162,9 @@ function evaluateStart(current: Instance, before: Instance): Progress {
   const isCurrent = running?.observedGeneration === current.metadata.generation;
   if (isCurrent && running?.status === 'True' && running.reason === 'Running') return { kind: 'done' };
   if (hasExited(current) && current.status?.exit?.id !== before.status?.exit?.id) return { kind: 'done' };
-  const problem = findUnresolved(current);
+  const problem = findSpecRejection(current);
   if (problem !== undefined) throw new Error(problem);
-  const progress = evaluateRunning(current, true);
+  const progress = evaluateStartStopProgress(current, true);
   // After an exit, a start changes only an annotation, so the status still looks current.
   return progress.kind === 'done'
     ? { kind: 'waiting', isStalled: false, isMemberOffline: false, message: 'starting' }

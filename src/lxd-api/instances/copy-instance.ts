@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { withoutIdentity } from '../../api/instance/without-history.ts';
-import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
+import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
+import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import { showWritable } from '../../lxd/views/instance-view.ts';
-import { pickSpellings } from '../../lxd/views/spellings.ts';
+import { showWritableFields } from '../../lxd/views/instance-view.ts';
+import { pickVerbatimAnnotations } from '../../lxd/views/spellings.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { createdByAnnotation } from '../../operations/step.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
@@ -13,12 +13,12 @@ import type { Call } from '../call.ts';
 import { changeObject, checkName, getObject } from '../objects.ts';
 import { notSupported, type Reply, LxdError } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
-import { followChange } from './change-instance.ts';
+import { awaitChangeOrRevert } from './change-instance.ts';
 import { startInstance } from './change-state.ts';
-import { createOperation, followOperation, startOn } from './follow.ts';
+import { createOperation, followOperation, startInstanceOperation } from './follow.ts';
 import { readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
-import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
+import { readConfigAndDevices, readProfiles, writeInstance } from './write-config-and-devices.ts';
 import { type CopyJob, copyWithGrant } from './grant-copy.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
 
@@ -40,12 +40,12 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
     throw refuseSnapshotProfiles();
   const isElsewhere = there.namespace !== call.namespace;
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
-  const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
+  const model = (snapshot && withSnapshotSettings(original, snapshot)) ?? original;
   const draft = await describeCopy(call, body, { empty, original: model });
   // An Operation copies one disk, instantly if the pool can clone. Snapshots, or another project, need a Transfer.
   const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
-  return startOn(call, empty, 'Creating instance', async (lasting) => {
+  return startInstanceOperation(call, empty, 'Creating instance', async (lasting) => {
     await copyWithGrant(lasting, model, draft, (marks) =>
       needsTransfer
         ? startTransfer(lasting, original, describeTransfer(call, draft, isBare), marks)
@@ -53,7 +53,7 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
     );
     const copy = await getObject(lasting, instances, to.name);
     const overrides =
-      (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
+      (needsTransfer ? mergeDiff(withoutMacAndIpAddresses(original.spec), draft.spec) : undefined) ?? {};
     const changed = await changeObject(lasting, instances, copy, (stored) => ({
       ...stored,
       metadata: {
@@ -62,7 +62,7 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
       },
       spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API validates the spec
     }));
-    await followChange(lasting, copy, changed);
+    await awaitChangeOrRevert(lasting, copy, changed);
     if (empty.spec.running === true)
       await startInstance(lasting, await getObject(lasting, instances, to.name));
   });
@@ -76,19 +76,19 @@ async function describeCopy(
 ): Promise<Instance> {
   const like = {
     ...empty,
-    metadata: { ...empty.metadata, annotations: pickSpellings(original) },
+    metadata: { ...empty.metadata, annotations: pickVerbatimAnnotations(original) },
     spec: { ...original.spec, ...empty.spec, running: false },
   };
   const around = await readRelatedObjects(call, [like]);
-  const shown = showWritable(like, around);
+  const shown = showWritableFields(like, around);
   const wanted = {
-    ...readLayer(body, shown),
+    ...readConfigAndDevices(body, shown),
     ephemeral: body.flag('ephemeral') ?? false,
     profiles: readProfiles(body) ?? shown.profiles,
   };
   body.finish(['architecture', 'type', 'stateful']);
   const draft = await writeInstance(call, like, wanted, { around, shown });
-  return { ...draft, spec: withoutIdentity(draft.spec) };
+  return { ...draft, spec: withoutMacAndIpAddresses(draft.spec) };
 }
 
 async function startCopy(...order: Parameters<typeof createOperation>): Promise<CopyJob> {

@@ -5,12 +5,12 @@ import { imageType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
 import { toKernelArchitecture } from '../../api/image/architecture.ts';
-import { fromNothing } from '../../api/instance/adoption.ts';
+import { emptyDiskSource } from '../../api/instance/adoption.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
-import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
 import type { ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
@@ -21,12 +21,12 @@ import { LxdError, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
-import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
-import { grantNew } from './grants.ts';
+import { diskTimeoutMs, followInstance, startInstanceOperation } from './follow.ts';
+import { grantNewHostAccess } from './grants.ts';
 import { readRelatedObjects } from './read-related-objects.ts';
-import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
+import { readConfigAndDevices, readProfiles, refuseVolatile, writeInstance } from './write-config-and-devices.ts';
 import { readInstanceType } from '../../lxd/read-instance-type.ts';
-import { build } from '../resources/writes.ts';
+import { buildObject } from '../resources/writes.ts';
 
 const cleanUpMs = 5_000;
 
@@ -46,7 +46,7 @@ export async function createInstance(call: Call): Promise<Reply> {
   const isRefresh = ['copy', 'migration'].includes(from) && source.flag('refresh') === true;
   if (taken !== undefined && !isRefresh) throw new LxdError(409, `Instance "${name}" already exists`);
   const spec = { running: body.flag('start') ?? false, placement };
-  const empty = build(call, instances, { name }, { spec });
+  const empty = buildObject(call, instances, { name }, { spec });
   if (from === 'copy' && taken !== undefined)
     throw new LxdError(501, 'A refresh needs two remotes in Muster, such as two members, and --mode relay');
   if (from === 'copy') return copyInstance(call, body, empty);
@@ -78,11 +78,11 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
   const origin =
     readType(call, body) === 'virtual-machine'
       ? ({ type: 'virtual-machine' } as const)
-      : { from: fromNothing };
+      : { from: emptyDiskSource };
   const around = await readRelatedObjects(call, []);
   const shown = { profiles: [defaultProfile] };
   const wanted = {
-    ...readLayer(body),
+    ...readConfigAndDevices(body),
     config: { ...readInstanceType(body.text('instance_type')), ...body.values('config') },
     ephemeral: body.flag('ephemeral') ?? false,
     profiles: readProfiles(body) ?? shown.profiles,
@@ -97,7 +97,7 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
 function createFromImage(call: Call, body: Body, draft: Instance): Reply {
   const source = body.object('source');
   const type = readType(call, body);
-  return startOn(call, draft, 'Creating instance', async (lasting, report) => {
+  return startInstanceOperation(call, draft, 'Creating instance', async (lasting, report) => {
     const progress = (text: string): void => report({ download_progress: text });
     const image =
       source.text('type') === 'none' ? undefined : await resolveImage(lasting, source, type, progress);
@@ -108,7 +108,7 @@ function createFromImage(call: Call, body: Body, draft: Instance): Reply {
       ...(isMachine && { type: 'virtual-machine' as const }),
     };
     const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
-    await grantNew(lasting, [[undefined, created]]);
+    await grantNewHostAccess(lasting, [[undefined, created]]);
     await followCreation(lasting, created);
   });
 }
@@ -134,7 +134,7 @@ function stayStoppedAfterPoweroff(instance: Instance, { profiles }: ReferencedOb
   );
   if (boot?.restartPolicy !== undefined || isInherited) return instance;
   const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };
-  return rememberConfig(instanceRules, { ...instance, spec }, showConfig(instanceRules, instance));
+  return annotateVerbatimConfig(instanceRules, { ...instance, spec }, showConfig(instanceRules, instance));
 }
 
 /** Deletes the instance if its creation fails, as LXD does. An instance that has its disk but cannot start is kept. */

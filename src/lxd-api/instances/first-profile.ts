@@ -4,13 +4,13 @@ import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { defaultProfile } from '../../api/names.ts';
-import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
+import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject } from '../objects.ts';
 
 const section = 'hiddenDevices';
 
-export async function blankFirstProfile(call: Call): Promise<void> {
+export async function presentEmptyDefaultProfile(call: Call): Promise<void> {
   const profile = await findObject(call, profiles, defaultProfile);
   const description = `Default LXD profile for project ${toLxdName(call.namespace)}`;
   if (profile !== undefined)
@@ -23,25 +23,25 @@ export async function blankFirstProfile(call: Call): Promise<void> {
 }
 
 export function hideDevices(profile: Profile, names: readonly string[]): Profile {
-  const marks = names.map((name) => [name, [guardOf(profile.spec.devices?.[name]), null]] as const);
-  return withSpellings(profile, section, new Map(marks));
+  const marks = names.map((name) => [name, [shortHashOfField(profile.spec.devices?.[name]), null]] as const);
+  return withVerbatimValues(profile, section, new Map(marks));
 }
 
 /** Splits a profile's devices into hidden and shown ones. An initial device is shown once it has been changed. */
-export function splitDevices<T>(
+export function splitHiddenDevices<T>(
   profile: Profile,
   all: Readonly<Record<string, T>>,
 ): Readonly<Record<'hidden' | 'shown', Record<string, T>>> {
-  const marks = readSpellings(profile, section);
+  const marks = readVerbatimValues(profile, section);
   const { hidden = [], shown = [] } = Object.groupBy(Object.entries(all), ([name]) =>
-    marks.get(name)?.[0] === guardOf(profile.spec.devices?.[name]) ? 'hidden' : 'shown',
+    marks.get(name)?.[0] === shortHashOfField(profile.spec.devices?.[name]) ? 'hidden' : 'shown',
   );
   return { hidden: Object.fromEntries(hidden), shown: Object.fromEntries(shown) };
 }
 
-export function withoutHidden(profile: Profile): Profile {
+export function withoutHiddenDevices(profile: Profile): Profile {
   return {
     ...profile,
-    spec: { ...profile.spec, devices: splitDevices(profile, profile.spec.devices ?? {}).shown },
+    spec: { ...profile.spec, devices: splitHiddenDevices(profile, profile.spec.devices ?? {}).shown },
   };
 }

@@ -4,13 +4,13 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findUnplaced, type Progress, findUnresolved } from '../../api/instance/instance-progress.ts';
+import { findPlacementFailure, type Progress, findSpecRejection } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
-import { isGranting } from './grants.ts';
+import { autoGrantsHostAccess } from './grants.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
-import type { Call, OperationOrder } from '../call.ts';
+import type { Call, StartOperationOptions } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import type { Reply } from '../reply.ts';
 
@@ -23,16 +23,16 @@ const addressTimeoutMs = 3_000;
 /** Enough for a grant that was just added to reach the controller and the member. */
 const grantTimeoutMs = 1_500;
 
-export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
+export function resourcesOf(call: Call, name: string): NonNullable<StartOperationOptions['resources']> {
   // The paths omit `?project=`, as in LXD 5.0, because clients take the name from the end of the path.
   return { containers: [pathOf(['containers', name])], instances: [pathOf([call.collection, name])] };
 }
 
-export function startOn(
+export function startInstanceOperation(
   call: Call,
   { metadata }: Instance,
   description: string,
-  run: OperationOrder['run'],
+  run: StartOperationOptions['run'],
 ): Reply {
   return call.startOperation({ description, resources: resourcesOf(call, metadata.name), run });
 }
@@ -48,18 +48,18 @@ export function followInstance(
   const isAwaitingGrant = (current: Instance): boolean =>
     hasReason(current, 'NotAllowed', 'Resolved') && call.server.isGranted(current);
   const check = (current: Instance): string | true => {
-    if (isAwaitingGrant(current)) return findUnresolved(current) ?? '';
+    if (isAwaitingGrant(current)) return findSpecRejection(current) ?? '';
     const progress = evaluate(current);
     if (progress.kind === 'done') return true;
     if (progress.isMemberOffline)
       throw new Error(`Cluster member "${current.status?.member ?? ''}" is offline`);
-    if (progress.isStalled && !isRefused(current)) throw new Error(findUnplaced(current) ?? progress.message);
-    return findUnplaced(current) ?? progress.message;
+    if (progress.isStalled && !isRefused(current)) throw new Error(findPlacementFailure(current) ?? progress.message);
+    return findPlacementFailure(current) ?? progress.message;
   };
   const waitLimit = (current: Instance): number | undefined => {
     if (isAwaitingGrant(current)) return problemTimeoutMs;
-    if (isRefused(current)) return isGranting(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
-    return findUnplaced(current) !== undefined || hasReason(current, 'Failed') ? problemTimeoutMs : timeoutMs;
+    if (isRefused(current)) return autoGrantsHostAccess(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
+    return findPlacementFailure(current) !== undefined || hasReason(current, 'Failed') ? problemTimeoutMs : timeoutMs;
   };
   return waitFor(call, instances, instance, check, waitLimit);
 }

@@ -1,11 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles, clusters } from '../../api/generated/resources.ts';
-import { isAmong, listUngranted } from '../../api/instance/automatic-grants.ts';
+import { isDenialInList, listUngrantedHostAccess } from '../../api/instance/automatic-grants.ts';
 import { awaitsGrantAnnotation } from '../../api/instance/awaited-grant.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
-import { grantLike, isGranting } from './grants.ts';
+import { grantHostAccessToCopy, autoGrantsHostAccess } from './grants.ts';
 import { clusterName } from '../../api/names.ts';
 
 /** An Operation or a Transfer that has been created. */
@@ -24,7 +24,7 @@ export async function copyWithGrant(
   draft: Instance,
   start: (annotations?: Record<string, string>) => Promise<CopyJob>,
 ): Promise<void> {
-  if (!isGranting(call, draft.metadata.namespace ?? '') || (await repeatsRefusal(call, original, draft)))
+  if (!autoGrantsHostAccess(call, draft.metadata.namespace ?? '') || (await repeatsRefusal(call, original, draft)))
     return (await start()).follow();
   const job = await start({ [awaitsGrantAnnotation]: 'true' });
   let hasSucceeded: boolean | undefined;
@@ -38,7 +38,7 @@ export async function copyWithGrant(
       if (seen !== undefined && (hasSucceeded === true || job.isCreatorOf(seen))) return { copy: seen };
       return hasSucceeded === undefined ? undefined : { copy: undefined };
     });
-    if (copy !== undefined) await grantLike(call, original, { ...draft, metadata: copy.metadata });
+    if (copy !== undefined) await grantHostAccessToCopy(call, original, { ...draft, metadata: copy.metadata });
   };
   // A failed grant is reported only if the job fails too, because a job that needs no grant may still move the original.
   const [granted] = await Promise.allSettled([grant()]);
@@ -52,8 +52,8 @@ async function repeatsRefusal(call: Call, original: Instance, draft: Instance): 
   const cluster = await getObject(call, clusters, clusterName);
   const listOf = async (one: Instance) => {
     const known = await listObjects({ ...call, namespace: one.metadata.namespace ?? '' }, profiles);
-    return listUngranted(cluster, one, known);
+    return listUngrantedHostAccess(cluster, one, known);
   };
   const refused = await listOf(original);
-  return (await listOf(draft)).some((one) => isAmong(one, refused));
+  return (await listOf(draft)).some((one) => isDenialInList(one, refused));
 }

@@ -9,15 +9,15 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
-import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
-import { type Denial, type HostGrant, describeDenied } from '../../api/instance/host-access.ts';
+import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
+import { type HostAccessDenial, type HostGrant, describeDeniedHostAccess } from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
 import {
-  isMet,
-  listRouteNeeds,
+  hasRequiredGrant,
+  listRequiredRouteGrants,
   withAutomaticGrant,
   withoutAutomaticGrants,
-  type NetworkNeed,
+  type RequiredNetworkGrant,
 } from '../../api/network/automatic-grants.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
@@ -25,11 +25,11 @@ import { changeObject, findObject, getObject, listIfAllowed, listObjects } from 
 import { isSharing } from '../../api/sharing.ts';
 import { namespaces } from '../../api/builtin.ts';
 import {
-  isAmong,
-  isAutomaticFor,
-  withoutEntries,
-  listUngranted,
-  withEntries,
+  isDenialInList,
+  isAutomaticGrantFor,
+  withoutGrantEntries,
+  listUngrantedHostAccess,
+  withGrantEntries,
 } from '../../api/instance/automatic-grants.ts';
 import { LxdError } from '../reply.ts';
 
@@ -39,7 +39,7 @@ type Change = readonly [before: Instance | undefined, after: Instance];
 const orphanMs = 3_600_000;
 
 /** Whether this request gets host access granted automatically. The API still authorizes each write of a grant. */
-export function isGranting({ caller, server }: Call, namespace: string): boolean {
+export function autoGrantsHostAccess({ caller, server }: Call, namespace: string): boolean {
   return (
     caller.groups.includes(mastersGroup) &&
     server.listGrantingNamespaces().some((one) => [namespace, '*'].includes(one))
@@ -47,29 +47,29 @@ export function isGranting({ caller, server }: Call, namespace: string): boolean
 }
 
 /** Call this before writing a change, so that no member sees the change without its grant. `profile` is the changed one. */
-export async function grantNew(
+export async function grantNewHostAccess(
   call: Call,
   changes: readonly Change[],
   profile?: readonly [Profile, Profile],
 ): Promise<void> {
-  if (!isGranting(call, call.namespace)) return;
+  if (!autoGrantsHostAccess(call, call.namespace)) return;
   const stored = await listTrustedProfiles(call);
   const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
   // A tenant's profile may override a request, and must not be able to take that back once it is granted.
   const real = [...(profile?.slice(1) ?? []), ...(await listObjects(call, profiles)), ...stored];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
-      const old = before === undefined ? [] : listUngranted(cluster, before, formerly);
-      const needed = listUngranted(cluster, after, real);
+      const old = before === undefined ? [] : listUngrantedHostAccess(cluster, before, formerly);
+      const needed = listUngrantedHostAccess(cluster, after, real);
       return [
         after,
-        listUngranted(cluster, after, known).filter((one) => isAmong(one, needed) && !isAmong(one, old)),
+        listUngrantedHostAccess(cluster, after, known).filter((one) => isDenialInList(one, needed) && !isDenialInList(one, old)),
       ];
     }),
   );
   for (const [before, after] of changes) {
-    const old = before === undefined ? [] : listRouteNeeds(before, formerly);
-    for (const need of listRouteNeeds(after, known))
+    const old = before === undefined ? [] : listRequiredRouteGrants(before, formerly);
+    for (const need of listRequiredRouteGrants(after, known))
       if (!old.some((one) => isDeepStrictEqual(one, need))) await grantRoute(call, after, need);
   }
 }
@@ -80,25 +80,25 @@ async function listTrustedProfiles(call: Call, known: readonly Profile[] = []): 
   const all = await listObjects(isShared ? { ...call, namespace: defaultNamespace } : call, profiles);
   return all.filter(
     ({ metadata, spec }) =>
-      metadata.annotations?.[unacceptedAnnotation] === undefined ||
+      metadata.annotations?.[unacceptedSettingsAnnotation] === undefined ||
       known.some((one) => one.metadata.name === metadata.name && isDeepStrictEqual(one.spec, spec)),
   );
 }
 
 /** The target of a copy takes the settings for an administrator's own request, and may grant them. */
-export async function requireGranted(call: Call, instance: Instance): Promise<void> {
+export async function requireHostAccessGranted(call: Call, instance: Instance): Promise<void> {
   if (!call.caller.groups.includes(mastersGroup)) return;
-  const denied = listUngranted(
+  const denied = listUngrantedHostAccess(
     await getObject(call, clusters, clusterName),
     instance,
     await listObjects(call, profiles),
   );
-  if (denied.length > 0) throw new LxdError(403, describeDenied(denied, instance.metadata));
+  if (denied.length > 0) throw new LxdError(403, describeDeniedHostAccess(denied, instance.metadata));
 }
 
 /** Also grants to the instances of the projects that share the profile. */
 export async function grantForProfile(call: Call, before: Profile, after: Profile): Promise<void> {
-  if (!isGranting(call, call.namespace)) return;
+  if (!autoGrantsHostAccess(call, call.namespace)) return;
   const sharing = call.namespace === defaultNamespace ? await listObjects(call, namespaces) : [];
   const names = sharing.filter((one) => isSharing(one, 'profiles')).map(({ metadata }) => metadata.name);
   for (const inside of [call.namespace, ...names].map((namespace) => ({ ...call, namespace }))) {
@@ -106,7 +106,7 @@ export async function grantForProfile(call: Call, before: Profile, after: Profil
       instanceProfiles(spec).includes(before.metadata.name),
     );
     if (users.length > 0)
-      await grantNew(
+      await grantNewHostAccess(
         inside,
         users.map((one) => [one, one]),
         [before, after],
@@ -115,33 +115,33 @@ export async function grantForProfile(call: Call, before: Profile, after: Profil
 }
 
 /** Grants a copy or a renamed instance the host access that it requests, except what the original was refused. */
-export async function grantLike(call: Call, original: Instance, copy: Instance): Promise<void> {
+export async function grantHostAccessToCopy(call: Call, original: Instance, copy: Instance): Promise<void> {
   const { namespace = call.namespace } = copy.metadata;
-  if (!isGranting(call, namespace)) return;
+  if (!autoGrantsHostAccess(call, namespace)) return;
   // What the original was refused comes from the profiles that it really has, including a tenant's.
   const here = await listObjects({ ...call, namespace: original.metadata.namespace ?? '' }, profiles);
   const used = here.filter(({ metadata }) => instanceProfiles(original.spec).includes(metadata.name));
   const there = await listTrustedProfiles({ ...call, namespace }, used);
   await addGrants(call, (cluster) => {
-    const refused = listUngranted(cluster, original, here);
-    return [[copy, listUngranted(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
+    const refused = listUngrantedHostAccess(cluster, original, here);
+    return [[copy, listUngrantedHostAccess(cluster, copy, there).filter((one) => !isDenialInList(one, refused))]];
   });
-  for (const need of listRouteNeeds(copy, there))
+  for (const need of listRequiredRouteGrants(copy, there))
     await grantRoute(call, copy, need, (network) =>
-      isMet({ ...need, key: keyOf(original), uid: original.metadata.uid }, network),
+      hasRequiredGrant({ ...need, key: keyOf(original), uid: original.metadata.uid }, network),
     );
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */
-export async function revokeAutomatic(call: Call, instance: Instance): Promise<void> {
-  if (!isGranting(call, instance.metadata.namespace ?? '')) return;
+export async function revokeAutomaticGrant(call: Call, instance: Instance): Promise<void> {
+  if (!autoGrantsHostAccess(call, instance.metadata.namespace ?? '')) return;
   await changeGrants(call, ({ spec }) =>
-    (spec?.hostAccess ?? []).filter((grant) => !isAutomaticFor(grant, keyOf(instance))),
+    (spec?.hostAccess ?? []).filter((grant) => !isAutomaticGrantFor(grant, keyOf(instance))),
   );
   await revokeOnNetworks(call, keyOf(instance), 'routes');
 }
 
-export async function grantOnNetwork(call: Call, need: NetworkNeed, isDue = (_: Network) => true) {
+export async function grantOnNetwork(call: Call, need: RequiredNetworkGrant, isDue = (_: Network) => true) {
   const network = await findObject(call, networks, need.network);
   if (network !== undefined && isDue(network))
     await changeObject(call, networks, network, (stored) => withAutomaticGrant(stored, need));
@@ -150,13 +150,13 @@ export async function grantOnNetwork(call: Call, need: NetworkNeed, isDue = (_: 
 async function grantRoute(
   call: Call,
   owner: Instance,
-  need: NetworkNeed,
+  need: RequiredNetworkGrant,
   isDue?: (network: Network) => boolean,
 ): Promise<void> {
   await grantOnNetwork(call, need, isDue);
   call.onFailure(async (lasting) => {
     const [instance, known] = await readUser(lasting, owner);
-    if (instance && listRouteNeeds(instance, known).some((one) => isDeepStrictEqual(one, need))) return;
+    if (instance && listRequiredRouteGrants(instance, known).some((one) => isDeepStrictEqual(one, need))) return;
     await changeObject(lasting, networks, await getObject(lasting, networks, need.network), (stored) =>
       withoutAutomaticGrants(stored, need.key, need.field, need.subnet),
     );
@@ -175,19 +175,19 @@ async function readUser(
 }
 
 /** Revokes the grants that a failed request added, except those that the stored instance still needs. */
-async function withdraw(call: Call, owner: Instance, granted: readonly Denial[]): Promise<void> {
+async function withdraw(call: Call, owner: Instance, granted: readonly HostAccessDenial[]): Promise<void> {
   const key = keyOf(owner);
   const [instance, known] = await readUser(call, owner);
   await changeGrants(call, (cluster) => {
-    const needed = instance === undefined ? [] : listUngranted(undefined, instance, known);
-    const unused = granted.filter((one) => !isAmong(one, needed));
+    const needed = instance === undefined ? [] : listUngrantedHostAccess(undefined, instance, known);
+    const unused = granted.filter((one) => !isDenialInList(one, needed));
     return (cluster.spec?.hostAccess ?? []).flatMap((grant) =>
-      isAutomaticFor(grant, key) ? (withoutEntries(grant, unused) ?? []) : grant,
+      isAutomaticGrantFor(grant, key) ? (withoutGrantEntries(grant, unused) ?? []) : grant,
     );
   });
 }
 
-export async function revokeOnNetworks(call: Call, key: string, field: NetworkNeed['field']): Promise<void> {
+export async function revokeOnNetworks(call: Call, key: string, field: RequiredNetworkGrant['field']): Promise<void> {
   const revoke = (stored: Network): Network => withoutAutomaticGrants(stored, key, field);
   for (const network of (await listIfAllowed(call, networks)) ?? [])
     await changeObject(call, networks, network, revoke).catch(ignoreReasons('Forbidden'));
@@ -195,7 +195,7 @@ export async function revokeOnNetworks(call: Call, key: string, field: NetworkNe
 
 /** Replaces the automatic grants of a network's `raw.dnsmasq`. Networks belong to LXD's default project. */
 export async function grantDnsmasq(call: Call, name: string, grants: readonly HostGrant[]): Promise<void> {
-  if (!isGranting(call, defaultNamespace)) return;
+  if (!autoGrantsHostAccess(call, defaultNamespace)) return;
   const automaticSince = formatTimestamp(call.clock.now());
   await changeGrants(call, ({ spec }) => [
     ...(spec?.hostAccess ?? []).filter((one) => !one.automaticSince || one.networks?.join() !== name),
@@ -205,7 +205,7 @@ export async function grantDnsmasq(call: Call, name: string, grants: readonly Ho
 
 async function addGrants(
   call: Call,
-  listWanted: (cluster: Cluster) => readonly (readonly [Instance, readonly Denial[]])[],
+  listWanted: (cluster: Cluster) => readonly (readonly [Instance, readonly HostAccessDenial[]])[],
 ): Promise<void> {
   const nowMs = call.clock.now();
   await changeGrants(call, async (cluster) => {
@@ -218,7 +218,7 @@ async function addGrants(
     grants = grants.filter((grant) => !isOrphan(grant));
     for (const [instance, denied] of wanted) {
       call.onFailure((lasting) => withdraw(lasting, instance, denied));
-      grants = withEntries(grants, instance, denied, nowMs);
+      grants = withGrantEntries(grants, instance, denied, nowMs);
     }
     return grants;
   });

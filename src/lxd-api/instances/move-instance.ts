@@ -1,12 +1,12 @@
 import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
-import { buildRenamed } from '../../api/instance/build-renamed.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { buildRenamedInstance } from '../../api/instance/build-renamed-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import { describeMoveProgress, readMoveBlocker, isAtTarget } from '../../api/placement/move-target.ts';
 import { buildCancelPatch } from '../../api/placement/move.ts';
-import { withdrawRename } from '../../operations/withdraw-rename.ts';
+import { rollBackFailedRename } from '../../operations/roll-back-failed-rename.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call } from '../call.ts';
 import { sendInstance } from '../migration/send-instance.ts';
@@ -14,10 +14,10 @@ import { changeObject, checkName, getObject, listObjects, requireFreeName } from
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
 import { startTransfer } from '../run-transfer.ts';
-import { followChange, isUp } from './change-instance.ts';
+import { awaitChangeOrRevert, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
-import { diskTimeoutMs, followInstance, startOn } from './follow.ts';
-import { grantLike, revokeAutomatic } from './grants.ts';
+import { diskTimeoutMs, followInstance, startInstanceOperation } from './follow.ts';
+import { grantHostAccessToCopy, revokeAutomaticGrant } from './grants.ts';
 import { getInstance } from './read-related-objects.ts';
 import { listSnapshots } from './snapshot-routes.ts';
 import { copyWithGrant } from './grant-copy.ts';
@@ -42,11 +42,11 @@ export async function moveInstance(call: Call): Promise<Reply> {
     if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
     await requireFreeName({ ...call, namespace: targetNamespace }, instances, name);
     const draft = { ...instance, metadata: { namespace: targetNamespace, name } };
-    return startOn(call, instance, migrating, async (lasting) => {
+    return startInstanceOperation(call, instance, migrating, async (lasting) => {
       await copyWithGrant(lasting, instance, draft, (marks) =>
         startTransfer(lasting, instance, { mode: 'Move', ...wanted }, marks),
       );
-      await revokeAutomatic(lasting, instance);
+      await revokeAutomaticGrant(lasting, instance);
     });
   }
   if (call.target === undefined || body.json['target'])
@@ -60,7 +60,7 @@ export async function moveInstance(call: Call): Promise<Reply> {
 
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
   await checkRename(call, former, name);
-  return startOn(call, former, 'Renaming instance', (lasting) => runRename(lasting, former, name));
+  return startInstanceOperation(call, former, 'Renaming instance', (lasting) => runRename(lasting, former, name));
 }
 
 function patchInstance(call: Call, { metadata }: Instance, patch: object): Promise<Instance> {
@@ -75,15 +75,15 @@ async function checkRename(call: Call, former: Instance, name: string): Promise<
 
 async function runRename(call: Call, former: Instance, name: string): Promise<void> {
   if (isUp(former)) throw new Error('Renaming of running container not allowed');
-  const created = await call.clusterApi.create(instances, buildRenamed(former, name), call.signal);
-  await grantLike(call, former, created);
+  const created = await call.clusterApi.create(instances, buildRenamedInstance(former, name), call.signal);
+  await grantHostAccessToCopy(call, former, created);
   await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
-    await withdrawRename(call, created);
+    await rollBackFailedRename(call, created);
     throw error;
   });
   await waitFor(call, instances, former, () => 'deleting the former name');
   await patchInstance(call, created, { spec: { renamedFrom: null } });
-  await revokeAutomatic(call, former);
+  await revokeAutomaticGrant(call, former);
 }
 
 /** Moves the root disk to another pool of the same member, and reverts the request if that fails. */
@@ -97,7 +97,7 @@ async function moveToPool(
     throw notSupported('A move to another pool under the same name, without snapshots or to another member,');
   if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be moved');
   const known = await listObjects(call, profiles);
-  const { devices } = expandPresent(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  const { devices } = expandWithExistingProfiles(instance, (name) => known.find(({ metadata }) => metadata.name === name));
   const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
   if (pool === undefined || pool === root?.disk?.pool)
     throw new LxdError(400, 'The instance is already in that project and pool');
@@ -107,8 +107,8 @@ async function moveToPool(
     ...stored,
     spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
   }));
-  return startOn(call, instance, migrating, async (lasting) => {
-    await followChange(lasting, instance, changed, diskTimeoutMs);
+  return startInstanceOperation(call, instance, migrating, async (lasting) => {
+    await awaitChangeOrRevert(lasting, instance, changed, diskTimeoutMs);
     await patchInstance(lasting, instance, { spec: { moveToPool: null } });
   });
 }
@@ -119,7 +119,7 @@ async function move(call: Call, instance: Instance, target: string, name: string
   // `placement.member` is cleared, because it would take precedence over a group.
   const spec = { moveToPool: null, placement: { member: null, ...(await readPlacement(call)) } };
   const changed = await patchInstance(call, instance, { spec });
-  return startOn(call, instance, migrating, async (lasting, report) => {
+  return startInstanceOperation(call, instance, migrating, async (lasting, report) => {
     let last = changed;
     const evaluate = (current: Instance): Progress => {
       if (isAtTarget((last = current), target)) return classifyProgress(current);

@@ -4,19 +4,19 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import { defaultNamespace, defaultProfile } from '../../api/names.ts';
 import { isSharing } from '../../api/sharing.ts';
-import { showProfile, type Layer, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
+import { showProfile, type ConfigAndDevices, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { acrossProjects, pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
-import { created, LxdError, sync, type Reply } from '../reply.ts';
-import { hideDevices, splitDevices } from './first-profile.ts';
+import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts';
+import { hideDevices, splitHiddenDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-related-objects.ts';
-import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
-import { build, remove } from '../resources/writes.ts';
+import { readConfigAndDevices, readOnlyFields, writeConfigAndDevices } from './write-config-and-devices.ts';
+import { buildObject, remove } from '../resources/writes.ts';
 
 export const profileRoutes: RouteGroup = {
   extensions: ['profile_usedby', 'profiles_all_projects'],
@@ -33,9 +33,9 @@ export const profileRoutes: RouteGroup = {
 
 const deletionMs = 20_000;
 
-function viewProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): Layer {
+function viewProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): ConfigAndDevices {
   const layer = showProfile(profile, around);
-  return { ...layer, devices: splitDevices(profile, layer.devices).shown };
+  return { ...layer, devices: splitHiddenDevices(profile, layer.devices).shown };
 }
 
 /** Returns a function that lists a profile's instances, also those in projects that share it. */
@@ -77,7 +77,7 @@ async function readProfile(call: Call): Promise<Reply> {
     readUsers(call),
   ]);
   const shown = viewProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });
-  return sync(
+  return syncResponse(
     { ...shown, name: profile.metadata.name, project: call.namespace, used_by: listUsers(profile) },
     etagOf(shown),
   );
@@ -86,17 +86,17 @@ async function readProfile(call: Call): Promise<Reply> {
 async function createProfile(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('profile', body.text('name'));
-  const layer = readLayer(body);
+  const layer = readConfigAndDevices(body);
   body.finish(readOnlyFields);
   if ((await findObject(call, profiles, name)) !== undefined)
     throw new LxdError(409, `Error inserting "${name}" into database: The profile already exists`);
-  const empty = build(call, profiles, { name }, { spec: {} });
+  const empty = buildObject(call, profiles, { name }, { spec: {} });
   await call.clusterApi.create(
     profiles,
-    await writeLayer(call, empty, layer, { poolsOfVolumes: new Map() }),
+    await writeConfigAndDevices(call, empty, layer, { poolsOfVolumes: new Map() }),
     call.signal,
   );
-  return created(pathOf(['profiles', name]));
+  return createdResponse(pathOf(['profiles', name]));
 }
 
 async function changeProfile(call: Call): Promise<Reply> {
@@ -105,11 +105,11 @@ async function changeProfile(call: Call): Promise<Reply> {
     const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
     const shown = viewProfile(stored, around);
     checkEtag(call, etagOf(shown));
-    const layer = readLayer(body, call.request.method === 'PATCH' ? shown : undefined);
+    const layer = readConfigAndDevices(body, call.request.method === 'PATCH' ? shown : undefined);
     body.finish(readOnlyFields);
     const hasRoot = Object.values(layer.devices).some(({ path }) => path === '/');
-    const hidden = hasRoot ? {} : splitDevices(stored, showProfile(stored, around).devices).hidden;
-    const written = await writeLayer(
+    const hidden = hasRoot ? {} : splitHiddenDevices(stored, showProfile(stored, around).devices).hidden;
+    const written = await writeConfigAndDevices(
       call,
       stored,
       { ...layer, devices: { ...hidden, ...layer.devices } },
@@ -121,7 +121,7 @@ async function changeProfile(call: Call): Promise<Reply> {
       Object.keys(hidden).filter((name) => !Object.hasOwn(layer.devices, name)),
     );
   });
-  return sync();
+  return syncResponse();
 }
 
 async function moveProfile(call: Call): Promise<Reply> {
@@ -140,7 +140,7 @@ async function moveProfile(call: Call): Promise<Reply> {
     throw new LxdError(400, 'A profile that instances of other projects use cannot be renamed');
   await renameProfile({ ...call, signal: call.lasting }, profile, name);
   await waitFor(call, profiles, profile, () => 'deleting the former name', deletionMs);
-  return created(pathOf(['profiles', name]));
+  return createdResponse(pathOf(['profiles', name]));
 }
 
 async function deleteProfile(call: Call): Promise<Reply> {
@@ -154,5 +154,5 @@ async function deleteProfile(call: Call): Promise<Reply> {
   if (listUsers(profile).length > 0) throw new LxdError(400, 'Profile is currently in use');
   await remove(call, profiles, profile);
   await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
-  return sync();
+  return syncResponse();
 }

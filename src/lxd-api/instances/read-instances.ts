@@ -6,7 +6,7 @@ import {
   selectShownSnapshots,
   showInstance,
   showSnapshot,
-  showWritable,
+  showWritableFields,
   type InstanceView,
   type ReferencedObjects,
 } from '../../lxd/views/instance-view.ts';
@@ -16,7 +16,7 @@ import type { Call } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { etagOf } from '../etag.ts';
 import { listIfAllowed, listObjects } from '../objects.ts';
-import { sync, type Reply } from '../reply.ts';
+import { syncResponse, type Reply } from '../reply.ts';
 import { getInstance, isInCollection, readRelatedObjects } from './read-related-objects.ts';
 import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import { showBackup } from '../streams/backups.ts';
@@ -39,7 +39,7 @@ export async function readInstance(call: Call): Promise<Reply> {
   const around = await readRelatedObjects(call, [instance]);
   const [view] =
     call.recursion > 0 ? await showFull(call, [instance], around) : [showInstance(instance, around)];
-  return sync(view, etagOf(showWritable(instance, around)));
+  return syncResponse(view, etagOf(showWritableFields(instance, around)));
 }
 
 export async function readState(call: Call): Promise<Reply> {
@@ -49,7 +49,7 @@ export async function readState(call: Call): Promise<Reply> {
     readUsages(call, [instance]),
     readNetworks(call),
   ]);
-  return sync(showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans));
+  return syncResponse(showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans));
 }
 
 async function showFull(

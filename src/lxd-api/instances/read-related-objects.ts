@@ -10,7 +10,7 @@ import {
 } from '../../api/generated/resources.ts';
 import { instanceType } from '../../api/defaults.ts';
 import { keyOf } from '../../api/resource.ts';
-import type { Site } from '../../lxd/forms/lxd-form.ts';
+import type { TranslationContext } from '../../lxd/forms/lxd-form.ts';
 import { showProfile, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import type { Call } from '../call.ts';
 import { getObject, listIfAllowed } from '../objects.ts';
@@ -57,7 +57,7 @@ export async function readPoolsOfVolumes(
 }
 
 /** As in LXD, a device that names a missing network or pool is refused. */
-export async function readSite(call: Call): Promise<Site> {
+export async function readTranslationContext(call: Call): Promise<TranslationContext> {
   const [lans, pools] = await Promise.all([listIfAllowed(call, networks), listIfAllowed(call, storagePools)]);
   return {
     networks: lans && new Map(lans.map(({ metadata, spec }) => [metadata.name, spec])),

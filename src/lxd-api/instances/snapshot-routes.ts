@@ -1,4 +1,4 @@
-import { isTorn, tornMessage } from '../../api/capture/consistency.ts';
+import { isCaptureTorn, tornCaptureMessage } from '../../api/capture/consistency.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
@@ -7,20 +7,20 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { chooseName, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
-import { latestNow } from '../../base/clock.ts';
+import { nowUpperBound } from '../../base/clock.ts';
 import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
-import type { Call, OperationOrder, Route } from '../call.ts';
+import type { Call, StartOperationOptions, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, listObjects, requireFreeName } from '../objects.ts';
-import { LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
-import { diskTimeoutMs, resourcesOf, startOn } from './follow.ts';
+import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { create, waitUntilReady, deleteAfterFailure, remove } from '../resources/writes.ts';
+import { diskTimeoutMs, resourcesOf, startInstanceOperation } from './follow.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
-import { readOnlyFields } from './write-layer.ts';
+import { readOnlyFields } from './write-config-and-devices.ts';
 
 const all = '/instances/:name/snapshots';
 const one = '/instances/:name/snapshots/:snapshot';
@@ -62,7 +62,7 @@ async function readSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   const around = await readRelatedObjects(call, [instance]);
-  return sync(showSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
+  return syncResponse(showSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
 }
 
 async function createSnapshot(call: Call): Promise<Reply> {
@@ -81,7 +81,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   body.finish(body.json['disk_volumes_mode'] === 'root' ? ['disk_volumes_mode'] : []);
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
   const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
-  return startOn(call, instance, 'Snapshotting instance', (lasting) => followSnapshot(lasting, created));
+  return startInstanceOperation(call, instance, 'Snapshotting instance', (lasting) => followSnapshot(lasting, created));
 }
 
 export async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
@@ -89,12 +89,12 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
     const { message = 'waiting for its member', reason } = findCondition(status, 'Ready') ?? {};
     if (isTrue(status, 'Stalled') || reason === 'MemberOffline') throw new Error(message);
     // LXD's clients have no way to show a warning.
-    if (created.spec.replaces === undefined && isTorn(status?.capture)) throw new Error(tornMessage);
+    if (created.spec.replaces === undefined && isCaptureTorn(status?.capture)) throw new Error(tornCaptureMessage);
     return isTrue(status, 'Ready') || message;
   };
   await waitUntil(call, snapshots, created, check, diskTimeoutMs).catch(async (error: unknown) => {
     // Delete the Snapshot, which would otherwise be taken at some later time.
-    await discard(call, snapshots, created);
+    await deleteAfterFailure(call, snapshots, created);
     throw error;
   });
 }
@@ -104,7 +104,7 @@ async function readDefaultExpiry(call: Call, instance: Instance): Promise<string
   const expiry = showInstance(instance, await readRelatedObjects(call, [instance])).expanded_config[
     'snapshots.expiry'
   ];
-  const endMs = expiry === undefined ? undefined : addDuration(latestNow(call.clock), expiry);
+  const endMs = expiry === undefined ? undefined : addDuration(nowUpperBound(call.clock), expiry);
   return endMs === undefined ? undefined : formatTimestamp(endMs);
 }
 
@@ -125,7 +125,7 @@ async function changeSnapshot(call: Call): Promise<Reply> {
     checkEtag(call, etagOf([stored.spec.expiresAt]));
     return isKept ? stored : { ...stored, spec: { ...stored.spec, expiresAt } };
   });
-  return startOn(call, instance, 'Updating snapshot', () => Promise.resolve());
+  return startInstanceOperation(call, instance, 'Updating snapshot', () => Promise.resolve());
 }
 
 async function moveSnapshot(call: Call): Promise<Reply> {
@@ -142,7 +142,7 @@ export async function renameSnapshot(
   call: Call,
   { metadata, spec: { of } }: Snapshot,
   given: string | undefined,
-  resources: NonNullable<OperationOrder['resources']>,
+  resources: NonNullable<StartOperationOptions['resources']>,
 ): Promise<Reply> {
   const name = nameSnapshotOf(of, checkName('snapshot', given));
   await requireFreeName(call, snapshots, name, `Name "${given ?? ''}" already in use`);
@@ -161,7 +161,7 @@ async function deleteSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   await remove(call, snapshots, snapshot);
-  return startOn(call, instance, 'Deleting snapshot', async (lasting) => {
+  return startInstanceOperation(call, instance, 'Deleting snapshot', async (lasting) => {
     await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
   });
 }

@@ -5,11 +5,11 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { decodeMessage, encodeMessage } from '../../base/protobuf-message.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { Body } from '../body.ts';
-import type { Call, OperationOrder } from '../call.ts';
+import type { Call, StartOperationOptions } from '../call.ts';
 import { LxdError, type Reply } from '../reply.ts';
 import { openSession } from '../streams/subresource.ts';
 import { Websockets } from '../streams/websockets.ts';
@@ -35,7 +35,7 @@ const causeMs = 1_000;
 /** Starts an operation to which the peer connects, itself or through the client. This member never connects to the peer. */
 export function startMigration(
   call: Call,
-  order: Pick<OperationOrder, 'description' | 'resources'>,
+  order: Pick<StartOperationOptions, 'description' | 'resources'>,
   work: (call: Call, peer: Peer) => Promise<void>,
 ): Reply {
   const { clock } = call;
@@ -60,7 +60,7 @@ export function startMigration(
         hasHeader = true;
         theirs.resolve(decodeMessage(header, bytes));
       } else if (success === true) confirmed.resolve(undefined);
-      else fail(`The other server failed: ${briefLine(message ?? 'it gave no reason', 1_000)}`);
+      else fail(`The other server failed: ${sanitizeAndTruncateLine(message ?? 'it gave no reason', 1_000)}`);
     } catch {
       fail('The other server sent a malformed message');
     }

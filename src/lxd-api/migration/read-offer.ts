@@ -8,7 +8,7 @@ import type { IncomingSnapshot } from '../../restore/run-reception.ts';
 import { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { readRelatedObjects } from '../instances/read-related-objects.ts';
-import { readLayer, readProfiles, writeInstance } from '../instances/write-layer.ts';
+import { readConfigAndDevices, readProfiles, writeInstance } from '../instances/write-config-and-devices.ts';
 import { checkName } from '../objects.ts';
 import type { Header, OfferedSnapshot } from './messages.ts';
 
@@ -37,7 +37,7 @@ export async function planSnapshots(
     const name = checkName('snapshot', offered);
     const body = toBody(snapshot);
     try {
-      const wanted = { ...readLayer(body), ephemeral: false, profiles: readProfiles(body) ?? [] };
+      const wanted = { ...readConfigAndDevices(body), ephemeral: false, profiles: readProfiles(body) ?? [] };
       const blank = { ...instance, spec: { profiles: [...wanted.profiles] } };
       const settings = formatSettings(await writeInstance(call, blank, wanted, { around, shown: wanted }));
       const takenAt = formatTimestamp(createdSeconds * 1_000);

@@ -1,11 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatRsyncQuery } from '../../api/instance/incoming.ts';
-import { checkReception, receiveAgain, receiveNew, type Sender } from '../../restore/run-reception.ts';
+import { checkIncomingInstance, refreshExistingInstance, receiveNewInstance, type Sender } from '../../restore/run-reception.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { refuseSnapshotProfiles } from '../instances/copy-instance.ts';
 import { resourcesOf } from '../instances/follow.ts';
-import { grantNew, revokeAutomatic } from '../instances/grants.ts';
+import { grantNewHostAccess, revokeAutomaticGrant } from '../instances/grants.ts';
 import { listSnapshots } from '../instances/snapshot-routes.ts';
 import type { Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
@@ -24,7 +24,7 @@ export async function receiveInstance(
   const isBare = [source.flag('instance_only'), source.flag('container_only')].includes(true);
   const overridesProfiles = source.flag('override_snapshot_profiles') === true;
   source.finish(['base-image', 'allow_inconsistent']);
-  await checkReception(call, draft, existing);
+  await checkIncomingInstance(call, draft, existing);
   const order = { description: 'Creating instance', resources: resourcesOf(call, draft.metadata.name) };
   return startMigration(call, order, async (moving, peer) => {
     const offer = await peer.header();
@@ -45,11 +45,11 @@ export async function receiveInstance(
       },
     };
     if (existing !== undefined)
-      return receiveAgain(moving, existing, sender, isBare ? [] : await listSnapshots(moving, existing));
+      return refreshExistingInstance(moving, existing, sender, isBare ? [] : await listSnapshots(moving, existing));
     let created: Instance | undefined;
-    await receiveNew(moving, draft, sender, (one) => grantNew(moving, [[undefined, (created = one)]])).catch(
+    await receiveNewInstance(moving, draft, sender, (one) => grantNewHostAccess(moving, [[undefined, (created = one)]])).catch(
       async (error: unknown) => {
-        if (created !== undefined) await revokeAutomatic({ ...moving, signal: moving.lasting }, created);
+        if (created !== undefined) await revokeAutomaticGrant({ ...moving, signal: moving.lasting }, created);
         throw error;
       },
     );

@@ -2,19 +2,19 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { formatRsyncQuery } from '../../api/instance/incoming.ts';
-import { referToTarget } from '../../api/operation.ts';
+import { buildTargetReference } from '../../api/operation.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { showSnapshot, showStatus } from '../../lxd/views/instance-view.ts';
-import { removeTemporary, takeTemporary } from '../../restore/apply/take-temporary.ts';
+import { removeTemporarySnapshots, takeTemporarySnapshot } from '../../restore/apply/take-temporary-snapshot.ts';
 import { startJob } from '../../restore/restore-job.ts';
 import { withQuery } from '../../runtime/request.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { resourcesOf } from '../instances/follow.ts';
-import { requireGranted } from '../instances/grants.ts';
+import { requireHostAccessGranted } from '../instances/grants.ts';
 import { readRelatedObjects } from '../instances/read-related-objects.ts';
 import { formatJson, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
@@ -31,7 +31,7 @@ export async function sendInstance(
   { all = [], only }: { readonly all?: readonly Snapshot[]; readonly only?: Snapshot },
 ): Promise<Reply> {
   requireCopyable(instance, body, Boolean(body.json['target']));
-  await requireGranted(call, (only && withSettingsOf(instance, only)) ?? instance);
+  await requireHostAccessGranted(call, (only && withSnapshotSettings(instance, only)) ?? instance);
   const around = await readRelatedObjects(call, [instance]);
   const sent = all.filter(
     ({ metadata, status }) => status?.takenAt && metadata.annotations?.[exportedAnnotation] === undefined,
@@ -51,9 +51,9 @@ export async function sendInstance(
       await peer.sync(subresourcePath(instance.metadata, 'files', query));
     else {
       const job = startJob(moving, 'copy');
-      await takeTemporary(job, referToTarget(instance))
+      await takeTemporarySnapshot(job, buildTargetReference(instance))
         .then(send)
-        .finally(() => removeTemporary(job));
+        .finally(() => removeTemporarySnapshots(job));
     }
     await peer.confirmed();
   });
@@ -61,7 +61,7 @@ export async function sendInstance(
 
 function describeSnapshot(view: ReturnType<typeof showSnapshot>): OfferedSnapshot {
   const shown = JSON.parse(formatJson(view)) as typeof view; // with the names that LXD's clients know
-  const toPairs = (values: Values) => Object.entries(values).map(([key, value]) => ({ key, value }));
+  const toPairs = (values: LxdConfigMap) => Object.entries(values).map(([key, value]) => ({ key, value }));
   const toSeconds = (time: string): number => Math.floor(Math.max(0, Date.parse(time)) / 1_000);
   return {
     ...shown,

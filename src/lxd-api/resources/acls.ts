@@ -2,29 +2,29 @@ import { isDeepStrictEqual } from 'node:util';
 import type { NetworkACL } from '../../api/generated/network-acl.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkACLs, networks } from '../../api/generated/resources.ts';
-import { listsAcl } from '../../api/policy/compile-policy.ts';
+import { networkListsAcl } from '../../api/policy/compile-policy.ts';
 import type { Direction } from '../../api/policy/compiled-policy.ts';
 import { keyOf } from '../../api/resource.ts';
-import { formatAclRule, withoutEmpty } from '../../lxd/acl-rule.ts';
+import { formatAclRule, withoutEmptyFields } from '../../lxd/acl-rule.ts';
 import { translateRules } from '../../lxd/forms/network-forms.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
-import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
-import { followRename } from '../../runtime/follow-rename.ts';
+import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
+import { propagateRename } from '../../runtime/propagate-rename.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
-import { limitWords } from '../limit-field.ts';
+import { checkWordCount } from '../check-field-size.ts';
 import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
-import { created, LxdError, sync, type Reply } from '../reply.ts';
-import { show, updateRoutes } from './requests.ts';
-import { listUsers, usersOf, type User } from './users.ts';
-import { build, create, discard, removeAndWait } from './writes.ts';
+import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
+import { listUsedByEntries, usedByOf, type UsedByEntry } from './users.ts';
+import { buildObject, create, deleteAfterFailure, removeAndWait } from './writes.ts';
 
 interface Users {
-  readonly layers: readonly User[];
+  readonly layers: readonly UsedByEntry[];
   readonly networks: readonly Network[];
 }
 
@@ -52,18 +52,18 @@ export const aclRoutes: RouteGroup = {
       async handle(call) {
         const body = await call.readBody();
         const name = await checkNewName(call, body);
-        const acl = writeAcl(build(call, networkACLs, { name }, { spec: closed }), body);
+        const acl = writeAcl(buildObject(call, networkACLs, { name }, { spec: closed }), body);
         body.finish();
         await call.clusterApi.create(networkACLs, acl, call.signal);
-        return created(pathOf(['network-acls', name], call.namespace));
+        return createdResponse(pathOf(['network-acls', name], call.namespace));
       },
     },
     {
       method: 'GET',
       path,
-      handle: async (call) => show(viewAcl(await getAcl(call), await readUsers(call))),
+      handle: async (call) => replyWithEtag(viewAcl(await getAcl(call), await readUsers(call))),
     },
-    ...updateRoutes(path, async (call, merge) => {
+    ...buildPutAndPatchRoutes(path, async (call, merge) => {
       await changeObject(call, networkACLs, await getAcl(call), (stored) => {
         const view = viewAcl(stored, { layers: [], networks: [] });
         // As in LXD, a PATCH of an ACL keeps only the keys of `config`. Other fields that it omits are cleared.
@@ -76,7 +76,7 @@ export const aclRoutes: RouteGroup = {
       path,
       async handle(call) {
         await removeAndWait(call, networkACLs, await getUnused(call, 'delete'));
-        return sync();
+        return syncResponse();
       },
     },
   ],
@@ -108,20 +108,20 @@ async function renameAcl(call: Call): Promise<Reply> {
   const { annotations = {}, labels = {} } = acl.metadata;
   const renamed = await create(call, networkACLs, { name, annotations, labels }, { spec: acl.spec });
   await removeAndWait(call, networkACLs, acl).catch(async (error: unknown) => {
-    await discard(call, networkACLs, renamed);
+    await deleteAfterFailure(call, networkACLs, renamed);
     throw error;
   });
-  await followRename(
+  await propagateRename(
     call.clusterApi,
     { from: { ...acl.metadata, kind: networkACLs.kind }, to: name },
     call.signal,
   );
-  return created(pathOf(['network-acls', name], call.namespace));
+  return createdResponse(pathOf(['network-acls', name], call.namespace));
 }
 
 async function readUsers(call: Call): Promise<Users> {
   return {
-    layers: await listUsers(call, listObjects),
+    layers: await listUsedByEntries(call, listObjects),
     networks: (await listIfAllowed(call, networks)) ?? [],
   };
 }
@@ -129,7 +129,7 @@ async function readUsers(call: Call): Promise<Users> {
 function viewAcl(acl: NetworkACL, users: Users) {
   const { name, namespace: project } = acl.metadata;
   const neighbors = users.layers.filter(({ metadata }) => metadata.namespace === project);
-  const listing = users.networks.filter((network) => listsAcl(network, keyOf(acl)));
+  const listing = users.networks.filter((network) => networkListsAcl(network, keyOf(acl)));
   return {
     name,
     project,
@@ -139,16 +139,16 @@ function viewAcl(acl: NetworkACL, users: Users) {
     ingress: showRules(acl, 'ingress'),
     used_by: [
       ...listing.map(({ metadata }) => pathOf(['networks', metadata.name])),
-      ...usersOf(neighbors, ({ nic }) => nic?.acls?.includes(name) === true),
+      ...usedByOf(neighbors, ({ nic }) => nic?.acls?.includes(name) === true),
     ],
   };
 }
 
 /** The spec stores rules in another order, so the client's original list is returned until the spec's rules change. */
-function showRules(acl: NetworkACL, direction: Direction): readonly Values[] {
+function showRules(acl: NetworkACL, direction: Direction): readonly LxdConfigMap[] {
   const rules = acl.spec[direction]?.rules ?? [];
-  const [guard, written] = readSpellings(acl, 'rules').get(direction) ?? [];
-  if (guard === guardOf(rules) && Array.isArray(written)) return written.map(withoutEmpty);
+  const [guard, written] = readVerbatimValues(acl, 'rules').get(direction) ?? [];
+  if (guard === shortHashOfField(rules) && Array.isArray(written)) return written.map(withoutEmptyFields);
   return rules.flatMap((rule) => formatAclRule(direction, rule));
 }
 
@@ -158,15 +158,15 @@ function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
   let acl = writeConfig<NetworkACL>(userKeyRules, described, body.values('config') ?? {});
   for (const direction of directions) {
     const given = (body.objects(direction) ?? []).map((rule) =>
-      withoutEmpty(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),
+      withoutEmptyFields(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),
     );
     if (isDeepStrictEqual(given, showRules(stored, direction))) continue;
-    limitWords(direction, given);
+    checkWordCount(direction, given);
     const rules = translateRules(direction, given);
-    if (new Set(rules?.map(guardOf)).size < given.length)
+    if (new Set(rules?.map(shortHashOfField)).size < given.length)
       throw new LxdError(400, `Duplicate of an ${direction} rule`);
-    const spellings = new Map(readSpellings(acl, 'rules')).set(direction, [guardOf(rules ?? []), given]);
-    acl = withSpellings(
+    const spellings = new Map(readVerbatimValues(acl, 'rules')).set(direction, [shortHashOfField(rules ?? []), given]);
+    acl = withVerbatimValues(
       { ...acl, spec: patchSpec(acl.spec, { [direction]: { rules } }) },
       'rules',
       spellings,

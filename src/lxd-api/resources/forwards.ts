@@ -7,29 +7,29 @@ import { admitsNamespace } from '../../api/network/network.ts';
 import {
   acceptedCondition,
   hasDuplicatePort,
-  isGranted,
+  isListenAddressGranted,
   listForwardedPorts,
 } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
-import { withoutEmpty } from '../../lxd/acl-rule.ts';
+import { withoutEmptyFields } from '../../lxd/acl-rule.ts';
 import { formatForwardPort, readForwardPorts } from '../../lxd/forward-ports.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { userKeyRules } from '../../lxd/network-settings.ts';
 import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
-import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
-import { waitForVerdict } from '../../runtime/wait-for.ts';
+import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
+import { waitForCondition } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { grantOnNetwork, isGranting, revokeOnNetworks } from '../instances/grants.ts';
-import { limitWords } from '../limit-field.ts';
+import { grantOnNetwork, autoGrantsHostAccess, revokeOnNetworks } from '../instances/grants.ts';
+import { checkWordCount } from '../check-field-size.ts';
 import { findObject, listObjects } from '../objects.ts';
 import { listUsableNetworks } from '../own-projects.ts';
-import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { show, updateRoutes } from './requests.ts';
-import { build, changeOrRevert, discard, removeAndWait } from './writes.ts';
+import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
+import { buildObject, changeOrRevert, deleteAfterFailure, removeAndWait } from './writes.ts';
 
 /** The NetworkForwards of one listen address, which LXD shows as one forward. */
 type Group = readonly [NetworkForward, ...NetworkForward[]];
@@ -51,8 +51,8 @@ export const forwardRoutes: RouteGroup = {
         ),
     },
     { method: 'POST', path: '/networks/:name/forwards', handle: createForward },
-    { method: 'GET', path, handle: async (call) => show(viewForward(await getGroup(call))) },
-    ...updateRoutes(path, async (call, merge) => {
+    { method: 'GET', path, handle: async (call) => replyWithEtag(viewForward(await getGroup(call))) },
+    ...buildPutAndPatchRoutes(path, async (call, merge) => {
       const network = await getNetwork(call);
       const [forward, ...others] = await getGroup(call);
       await changeOrRevert(call, networkForwards, forward, {
@@ -73,7 +73,7 @@ export const forwardRoutes: RouteGroup = {
           await removeAndWait(call, networkForwards, forward);
           await revokeOnNetworks(call, keyOf(forward), 'listenAddresses');
         }
-        return sync();
+        return syncResponse();
       },
     },
   ],
@@ -119,12 +119,12 @@ async function createForward(call: Call): Promise<Reply> {
   if ((await listGroups(call)).has(spec.listenAddress))
     throw new LxdError(409, 'A forward for that listen address already exists');
   const name = `${spec.network}-${spec.listenAddress.replace(/:$/, ':0')}`.replaceAll(/[.:]/g, '-');
-  const draft = writeForward(build(call, networkForwards, { name }, { spec }), body, network);
+  const draft = writeForward(buildObject(call, networkForwards, { name }, { spec }), body, network);
   body.finish();
   const needsGrant =
-    isGranting(call, call.namespace) &&
+    autoGrantsHostAccess(call, call.namespace) &&
     admitsNamespace(network, call.namespace) &&
-    !isGranted(draft, network);
+    !isListenAddressGranted(draft, network);
   const forward = await call.clusterApi.create(networkForwards, draft, call.signal);
   const key = keyOf(forward);
   const subnet = `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`;
@@ -133,16 +133,16 @@ async function createForward(call: Call): Promise<Reply> {
       await grantOnNetwork(call, { key, field: 'listenAddresses', network: spec.network, subnet });
     await waitUntilAccepted(call, forward, needsGrant);
   } catch (error) {
-    await discard(call, networkForwards, forward);
+    await deleteAfterFailure(call, networkForwards, forward);
     if (needsGrant) await revokeOnNetworks({ ...call, signal: call.lasting }, key, 'listenAddresses');
     throw error;
   }
-  return created(locate(call, spec.listenAddress));
+  return createdResponse(locate(call, spec.listenAddress));
 }
 
 /** Waits until the forward is accepted. `NotAllowed` is not final just after a grant, which the controller may see late. */
 function waitUntilAccepted(call: Call, forward: NetworkForward, isJustGranted = false): Promise<unknown> {
-  return waitForVerdict(call, networkForwards, forward, acceptedCondition, ({ message, reason, status }) => {
+  return waitForCondition(call, networkForwards, forward, acceptedCondition, ({ message, reason, status }) => {
     if (status === 'True' || (isJustGranted && reason === 'NotAllowed')) return status === 'True' || message;
     throw new LxdError(400, `The forward is refused: ${message}`);
   });
@@ -166,23 +166,23 @@ function showTargets({ spec, status }: NetworkForward): string {
   return (isFixed ? spec.targets : (status?.targets ?? [])).map(({ address }) => address).join(',');
 }
 
-function showPorts(forward: NetworkForward): readonly Values[] {
+function showPorts(forward: NetworkForward): readonly LxdConfigMap[] {
   const { ports = [] } = forward.spec;
-  const [guard, written] = readSpellings(forward, 'ports').get('ports') ?? [];
-  if (guard === guardOf(ports) && Array.isArray(written)) return written.map(withoutEmpty);
+  const [guard, written] = readVerbatimValues(forward, 'ports').get('ports') ?? [];
+  if (guard === shortHashOfField(ports) && Array.isArray(written)) return written.map(withoutEmptyFields);
   return ports.map((port) => formatForwardPort(port, showTargets(forward)));
 }
 
 function writeForward(stored: NetworkForward, body: Body, { status }: Network): NetworkForward {
   const { target_address: address = '', ...config } = body.values('config') ?? {};
   const given = (body.objects('ports') ?? []).map((port) => {
-    const values = withoutEmpty(
+    const values = withoutEmptyFields(
       Object.fromEntries(Object.keys(blankPort).map((key) => [key, port.text(key)])),
     );
     port.finish();
     return values;
   });
-  limitWords('ports', given);
+  checkWordCount('ports', given);
   if (given.some((port) => port['target_address'] === address))
     throw new LxdError(400, 'The target address of a port must differ from the default one');
   const ports = given.flatMap(readForwardPorts);
@@ -200,8 +200,8 @@ function writeForward(stored: NetworkForward, body: Body, { status }: Network): 
     (one) => one !== '' && (isIP(one) === 0 || !containsSubnet(subnet, one)),
   );
   if (stray !== undefined) throw new LxdError(400, `The target "${stray}" is not in the network's subnet`);
-  const spellings = new Map(given.length === 0 ? [] : [['ports', [guardOf(ports), given] as const]]);
-  return withSpellings(
+  const spellings = new Map(given.length === 0 ? [] : [['ports', [shortHashOfField(ports), given] as const]]);
+  return withVerbatimValues(
     writeConfig<NetworkForward>(userKeyRules, { ...stored, spec }, config),
     'ports',
     spellings,

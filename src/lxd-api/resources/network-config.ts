@@ -6,23 +6,23 @@ import type { Network } from '../../api/generated/network.ts';
 import { networkACLs } from '../../api/generated/resources.ts';
 import { defaultNamespace, systemNamespace } from '../../api/names.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { formatSetting, networkRules, withSettings } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { rememberConfig, showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, showConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import type { Call } from '../call.ts';
 import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { splitConfig } from './pending.ts';
 
 const memberKeys = ['bgp.ipv4.nexthop', 'bgp.ipv6.nexthop', 'bridge.external_interfaces', 'parent'];
-export const ownNetworkKeys = new RegExp(`^(${memberKeys.join('|').replaceAll('.', '\\.')})$`);
+export const memberSpecificNetworkKeys = new RegExp(`^(${memberKeys.join('|').replaceAll('.', '\\.')})$`);
 const aclKey = 'security.acls';
 const families = ['ipv4', 'ipv6'] as const;
 const musterKeys = networkRules.musterOnly ?? /^$/;
 
 /** LXD stores the subnet that it has chosen for `auto`, and NAT with it. Clients read them from `config`. */
-function showChosen(network: Network): Values {
+function showChosen(network: Network): LxdConfigMap {
   if (!['bridge', 'ovn'].includes(network.spec.type)) return {};
   const settings = networkSettings(network);
   const entries = families.flatMap((family): [string, string][] => {
@@ -41,7 +41,7 @@ function showChosen(network: Network): Values {
 }
 
 /** As in LXD, a new bridge gets an IPv6 subnet unless the host has IPv6 turned off. */
-export function withUsualIPv6(type: string, config: Values): Values {
+export function withDefaultIPv6Subnet(type: string, config: LxdConfigMap): LxdConfigMap {
   const hasIPv6 = Object.values(networkInterfaces()).some((all) =>
     all?.some(({ family }) => family === 'IPv6'),
   );
@@ -56,20 +56,20 @@ export function withChosenSubnets(network: Network): Network {
   return { ...network, spec: chosen.reduce(patchSpec<Network['spec']>, network.spec) };
 }
 
-function showOwn({ spec }: Network, member: string | undefined): Values {
+function showOwn({ spec }: Network, member: string | undefined): LxdConfigMap {
   const entries =
     member === undefined ? [] : memberKeys.map((key) => [key, formatSetting(spec, key, member)] as const);
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));
 }
 
-export function showNetworkConfig(network: Network, member: string | undefined): Values {
+export function showNetworkConfig(network: Network, member: string | undefined): LxdConfigMap {
   const written = splitConfig(showConfig(networkRules, network), musterKeys).shared;
   const acls = written[aclKey]?.replaceAll(`${defaultNamespace}/`, '');
   return { ...written, ...showChosen(network), ...showOwn(network, member), ...(acls && { [aclKey]: acls }) };
 }
 
 /** Turns the names in `security.acls` into entries of `spec.acls`. An already listed name keeps referring to the same ACL. */
-export async function resolveAcls(call: Call, config: Values, { spec }: Network): Promise<Values> {
+export async function resolveAcls(call: Call, config: LxdConfigMap, { spec }: Network): Promise<LxdConfigMap> {
   let text = '';
   for (const part of (config[aclKey] ?? '').split(/([\s,]+)/)) {
     const name = toObjectName(part);
@@ -86,19 +86,19 @@ export async function resolveAcls(call: Call, config: Values, { spec }: Network)
   return { ...config, [aclKey]: text };
 }
 
-export function buildNetwork(blank: Network, shared: Values, configs: ReadonlyMap<string, Values>): Network {
+export function buildNetwork(blank: Network, shared: LxdConfigMap, configs: ReadonlyMap<string, LxdConfigMap>): Network {
   refuseMusterKeys(shared);
   const { type, description } = blank.spec;
   const spec = [...configs].reduce(
     (before, [member, own]) => setOwn(before, member, {}, own),
     networkForm.translate({ config: shared, description, type }, blank.spec, { note: () => undefined }),
   );
-  return rememberConfig(networkRules, { ...blank, spec }, shared);
+  return annotateVerbatimConfig(networkRules, { ...blank, spec }, shared);
 }
 
-export function writeNetworkConfig(stored: Network, config: Values, member: string | undefined): Network {
+export function writeNetworkConfig(stored: Network, config: LxdConfigMap, member: string | undefined): Network {
   refuseMusterKeys(config);
-  const { own, shared } = splitConfig(config, ownNetworkKeys);
+  const { own, shared } = splitConfig(config, memberSpecificNetworkKeys);
   const [ownKey] = Object.keys(own);
   if (member === undefined && ownKey !== undefined)
     throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
@@ -122,17 +122,17 @@ export function writeNetworkConfig(stored: Network, config: Values, member: stri
   ];
   const spec = patches.reduce(patchSpec<Network['spec']>, writeConfig(networkRules, stored, wanted).spec);
   const whole = member === undefined ? spec : setOwn(spec, member, showOwn(stored, member), own);
-  return rememberConfig(networkRules, { ...stored, spec: whole }, wanted);
+  return annotateVerbatimConfig(networkRules, { ...stored, spec: whole }, wanted);
 }
 
-function setOwn(spec: Network['spec'], member: string, before: Values, after: Values): Network['spec'] {
+function setOwn(spec: Network['spec'], member: string, before: LxdConfigMap, after: LxdConfigMap): Network['spec'] {
   const changed = memberKeys.filter((key) => before[key] !== after[key]);
   return changed.length === 0
     ? spec
     : withSettings(spec, new Map(changed.map((key) => [key, after[key]])), member);
 }
 
-function refuseMusterKeys(config: Values): void {
+function refuseMusterKeys(config: LxdConfigMap): void {
   const key = Object.keys(config).find((one) => musterKeys.test(one));
   if (key !== undefined)
     throw new LxdError(400, `The key "${key}" is not one of LXD's: set it with "muster network set"`);

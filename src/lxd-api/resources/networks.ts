@@ -10,42 +10,42 @@ import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { followRename } from '../../runtime/follow-rename.ts';
+import { propagateRename } from '../../runtime/propagate-rename.ts';
 import { requestOnce } from '../../runtime/request.ts';
-import { waitForVerdict, waitUntil } from '../../runtime/wait-for.ts';
+import { waitForCondition, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
-import { isSet, pathOf, replyWithList } from '../collection.ts';
-import { grantDnsmasq, isGranting } from '../instances/grants.ts';
+import { isQueryFlagSet, pathOf, replyWithList } from '../collection.ts';
+import { grantDnsmasq, autoGrantsHostAccess } from '../instances/grants.ts';
 import { checkName, findObject, getObject, listObjects, requireFreeName } from '../objects.ts';
 import { allowsNetwork, listUsableNetworks } from '../own-projects.ts';
-import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { show, updateRoutes } from './requests.ts';
-import { build, changeOrRevert, removeAndWait, waitUntilReady, copyAs } from './writes.ts';
+import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
+import { buildObject, changeOrRevert, removeAndWait, waitUntilReady, copyAsNewObject } from './writes.ts';
 import {
   buildNetwork,
-  ownNetworkKeys,
+  memberSpecificNetworkKeys,
   resolveAcls,
   showNetworkConfig,
   writeNetworkConfig,
   withChosenSubnets,
-  withUsualIPv6,
+  withDefaultIPv6Subnet,
 } from './network-config.ts';
 import {
   changePending,
   clearPending,
   completePending,
   definePending,
-  describeParts,
+  showPoolOrNetworkFields,
   findPending,
-  listViews,
+  listPoolOrNetworkViews,
 } from './pending.ts';
-import { listUsers, listVisible, usersOf, type User } from './users.ts';
+import { listUsedByEntries, listVisibleObjects, usedByOf, type UsedByEntry } from './users.ts';
 
 const path = '/networks/:name';
 const definable = {
   kind: 'Network',
   resource: networks,
-  ownKeys: ownNetworkKeys,
+  ownKeys: memberSpecificNetworkKeys,
   listUsable: listUsableNetworks,
 } as const;
 /** The reasons that fail a request at once. The condition Stalled would report them only after a delay. */
@@ -67,13 +67,13 @@ export const networkRoutes: RouteGroup = {
     { method: 'GET', path: '/networks', handle: listNetworks },
     { method: 'POST', path: '/networks', handle: createNetwork },
     { method: 'GET', path, handle: showNetwork },
-    ...updateRoutes(path, async (call, merge) => {
+    ...buildPutAndPatchRoutes(path, async (call, merge) => {
       if (await changePending(call, definable, call.param('name'), merge)) return;
       const network = await getNetwork(call);
       await changeOrRevert(call, networks, network, {
         async change(stored) {
           const body = merge(viewNetwork(call, stored, []));
-          const { member } = describeParts(call, stored.status?.members);
+          const { member } = showPoolOrNetworkFields(call, stored.status?.members);
           const config = await resolveAcls(call, body.values('config') ?? {}, stored);
           return patchSpec(writeNetworkConfig(stored, config, member), {
             spec: { description: body.text('description') },
@@ -93,10 +93,10 @@ export const networkRoutes: RouteGroup = {
 async function settle(call: Call, network: Network, before?: Network): Promise<void> {
   const { name } = network.metadata;
   const isGranted =
-    isGranting(call, defaultNamespace) && network.spec.raw?.dnsmasq !== before?.spec.raw?.dnsmasq;
+    autoGrantsHostAccess(call, defaultNamespace) && network.spec.raw?.dnsmasq !== before?.spec.raw?.dnsmasq;
   if (isGranted) await grantDnsmasq(call, name, listNetworkGrants(network));
   try {
-    const judged = await waitForVerdict(call, networks, network, 'Ready', ({ message, reason }) => {
+    const judged = await waitForCondition(call, networks, network, 'Ready', ({ message, reason }) => {
       if (reason === 'NotAllowed' && isGranted) return message;
       if (finalReasons.includes(reason)) throw new LxdError(400, `Network ${name} is refused: ${message}`);
       return true;
@@ -120,13 +120,13 @@ function isShown({ namespace, server }: Call, network: Network): boolean {
   return allowsNetwork(allowed, network);
 }
 
-function viewNetwork(call: Call, network: Network, users: readonly User[]) {
+function viewNetwork(call: Call, network: Network, users: readonly UsedByEntry[]) {
   const {
     metadata: { name },
     spec: { type, description = '' },
   } = network;
-  const { member, ...parts } = describeParts(call, network.status?.members);
-  const usedBy = usersOf(users, ({ nic }) => nic?.network === name);
+  const { member, ...parts } = showPoolOrNetworkFields(call, network.status?.members);
+  const usedBy = usedByOf(users, ({ nic }) => nic?.network === name);
   return {
     name,
     description,
@@ -140,8 +140,8 @@ function viewNetwork(call: Call, network: Network, users: readonly User[]) {
 }
 
 async function showNetwork(call: Call): Promise<Reply> {
-  const users = await listUsers(call);
-  const views = await listViews(
+  const users = await listUsedByEntries(call);
+  const views = await listPoolOrNetworkViews(
     call,
     definable,
     (one) => viewNetwork(call, one, users),
@@ -149,14 +149,14 @@ async function showNetwork(call: Call): Promise<Reply> {
   );
   const view = views.find(({ name }) => name === call.param('name'));
   if (view === undefined) throw notFound('Network');
-  return show(view);
+  return replyWithEtag(view);
 }
 
 async function listNetworks(call: Call): Promise<Reply> {
-  const users = call.recursion === 0 ? [] : await listUsers(call);
+  const users = call.recursion === 0 ? [] : await listUsedByEntries(call);
   const isListed = (one: Network): boolean =>
-    isShown(call, one) && (isSet(call, 'all-projects') || admitsNamespace(one, call.namespace));
-  const views = await listViews(call, definable, (one) => viewNetwork(call, one, users), isListed);
+    isShown(call, one) && (isQueryFlagSet(call, 'all-projects') || admitsNamespace(one, call.namespace));
+  const views = await listPoolOrNetworkViews(call, definable, (one) => viewNetwork(call, one, users), isListed);
   return replyWithList(call, views, ({ name }) => pathOf(['networks', name]));
 }
 
@@ -171,14 +171,14 @@ async function createNetwork(call: Call): Promise<Reply> {
   const type = (given ??
     (await findPending(call, 'Network', name))?.type ??
     'bridge') as Network['spec']['type']; // the API refuses other values
-  const blank = build(call, networks, { name }, { spec: { type, description } });
+  const blank = buildObject(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     await completePending(call, definable, { name, type, config }, async (shared, configs) => {
-      const draft = buildNetwork(blank, await resolveAcls(call, withUsualIPv6(type, shared), blank), configs);
+      const draft = buildNetwork(blank, await resolveAcls(call, withDefaultIPv6Subnet(type, shared), blank), configs);
       await establish(call, draft);
     });
   } else await definePending(call, definable, { name, type, config }, (own) => buildNetwork(blank, {}, own));
-  return created(pathOf(['networks', name]));
+  return createdResponse(pathOf(['networks', name]));
 }
 
 async function establish(call: Call, draft: Network): Promise<void> {
@@ -193,7 +193,7 @@ async function requireUnused(call: Call, network: Network): Promise<void> {
   const isUplink = (await listObjects(call, networks)).some(
     ({ spec }) => spec.ovn?.uplink === network.metadata.name,
   );
-  if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
+  if (isUplink || viewNetwork(call, network, await listUsedByEntries(call)).used_by.length > 0)
     throw new LxdError(400, 'The network is currently in use');
 }
 
@@ -208,10 +208,10 @@ async function renameNetwork(given: Call): Promise<Reply> {
   if ((await listObjects(call, members)).length > 1)
     throw new LxdError(400, 'A network cannot be renamed in a cluster of several members');
   await requireUnused(call, network);
-  const hasForward = (await listVisible(call, networkForwards)).some(({ spec }) => spec.network === before);
+  const hasForward = (await listVisibleObjects(call, networkForwards)).some(({ spec }) => spec.network === before);
   if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)
     throw new LxdError(400, 'A network with forwards, peers or raw.dnsmasq cannot be renamed');
-  const named = (one: string): Network => copyAs(one, withChosenSubnets(network));
+  const named = (one: string): Network => copyAsNewObject(one, withChosenSubnets(network));
   const renamed = await call.clusterApi.create(networks, named(name), call.signal);
   try {
     await removeAndWait(call, networks, network);
@@ -227,22 +227,22 @@ async function renameNetwork(given: Call): Promise<Reply> {
     await removeAndWait(call, networks, renamed);
     throw error;
   }
-  await followRename(call.clusterApi, { from: { kind: networks.kind, name: before }, to: name }, call.signal);
-  return created(pathOf(['networks', name]));
+  await propagateRename(call.clusterApi, { from: { kind: networks.kind, name: before }, to: name }, call.signal);
+  return createdResponse(pathOf(['networks', name]));
 }
 
 /** The API would accept the deletion of a network that is in use, and carry it out later. LXD refuses. */
 async function deleteNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
-    return sync();
+    return syncResponse();
   const network = await getNetwork(call);
   await requireUnused(call, network);
   await removeAndWait(call, networks, network);
-  for (const forward of await listVisible(call, networkForwards))
+  for (const forward of await listVisibleObjects(call, networkForwards))
     if (forward.spec.network === name) await removeAndWait(call, networkForwards, forward);
   await grantDnsmasq(call, name, []);
-  return sync();
+  return syncResponse();
 }
 
 function readState({ endpoint, signal }: Call, { metadata }: Network, member: string): Promise<NetworkState> {
@@ -270,7 +270,7 @@ async function showState(call: Call): Promise<Reply> {
     return { family: address.includes(':') ? 'inet6' : 'inet', address, netmask, scope: 'global' };
   });
   const { hwaddr = '', mtu } = networkSettings(network).bridge;
-  return sync({
+  return syncResponse({
     addresses,
     hwaddr,
     mtu: network.spec.mtu ?? mtu,
@@ -293,14 +293,14 @@ async function listLeases(call: Call): Promise<Reply> {
     (address: string) => ({ hostname, hwaddr, address, type, location });
   if (spansMembers(network)) {
     const ports = await listObjects(call, networkPorts, `spec.network=${network.metadata.name}`);
-    return sync(
+    return syncResponse(
       ports.flatMap((port) =>
         addressesOfPort(port).map(lease(port.spec.instance, port.spec.hwaddr, port.spec.member)),
       ),
     );
   }
   const owners = new Map(
-    (await listUsers(call, listObjects)).flatMap(({ metadata: { name, uid = '' }, devices }) =>
+    (await listUsedByEntries(call, listObjects)).flatMap(({ metadata: { name, uid = '' }, devices }) =>
       Object.entries(devices).map(([device, { nic }]) => [deviceId(uid, device), { name, nic }] as const),
     ),
   );
@@ -316,5 +316,5 @@ async function listLeases(call: Call): Promise<Reply> {
       return owner === undefined ? [] : addresses.map(lease(owner.name, hwaddr, member, type));
     });
   });
-  return sync((await Promise.all(parts)).flat());
+  return syncResponse((await Promise.all(parts)).flat());
 }

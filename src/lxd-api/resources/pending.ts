@@ -4,13 +4,13 @@ import { members } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { asObject, asText, parseJson } from '../../base/json-object.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed } from '../objects.ts';
 import { LxdError } from '../reply.ts';
-import type { Merge } from './requests.ts';
+import type { MergeRequestIntoView } from './requests.ts';
 
 /*
  * LXD defines a pool or a network member by member, and then creates it with one more request. An object would take effect at
@@ -22,7 +22,7 @@ const pendingAnnotation = 'muster.dev/lxd-pending';
 type Kind = 'Network' | 'Pool';
 
 /** Pools or networks. A tenant may use them without being allowed to read them. */
-export interface Definable<T extends KubernetesObject> {
+export interface PoolOrNetworkKind<T extends KubernetesObject> {
   readonly kind: Kind;
   readonly resource: Resource<T>;
   readonly ownKeys: RegExp;
@@ -33,25 +33,25 @@ export interface Definition {
   readonly name: string;
   /** The driver of a pool. */
   readonly type: string;
-  readonly config: Values;
+  readonly config: LxdConfigMap;
 }
 
-export interface Pending extends Omit<Definition, 'config'> {
+export interface PendingPoolOrNetwork extends Omit<Definition, 'config'> {
   /** The member-specific config keys, by member name. */
-  readonly configs: ReadonlyMap<string, Values>;
+  readonly configs: ReadonlyMap<string, LxdConfigMap>;
   /** The cluster-wide config keys of a creation that has failed on a member. The next attempt uses them again. */
-  readonly failed: Values | undefined;
+  readonly failed: LxdConfigMap | undefined;
 }
 
 function readAll({ metadata }: Member) {
   return asObject(parseJson(metadata.annotations?.[pendingAnnotation] ?? ''));
 }
 
-function readValues(given: unknown): Values {
+function readValues(given: unknown): LxdConfigMap {
   return Object.fromEntries(Object.entries(asObject(given)).map(([name, text]) => [name, asText(text)]));
 }
 
-async function listPending(call: Call, kind: Kind): Promise<readonly Pending[]> {
+async function listPending(call: Call, kind: Kind): Promise<readonly PendingPoolOrNetwork[]> {
   const all = ((await listIfAllowed(call, members)) ?? []).flatMap((member) =>
     Object.entries(readAll(member))
       .filter(([key]) => key.startsWith(`${kind}/`))
@@ -68,14 +68,14 @@ async function listPending(call: Call, kind: Kind): Promise<readonly Pending[]> 
   });
 }
 
-export async function findPending(call: Call, kind: Kind, name: string): Promise<Pending | undefined> {
+export async function findPending(call: Call, kind: Kind, name: string): Promise<PendingPoolOrNetwork | undefined> {
   return (await listPending(call, kind)).find((one) => one.name === name);
 }
 
 /** Returns LXD's view of all pools or networks, including pending ones: those defined for a member, but not created yet. */
-export async function listViews<T extends KubernetesObject>(
+export async function listPoolOrNetworkViews<T extends KubernetesObject>(
   call: Call,
-  { kind, resource, listUsable }: Definable<T>,
+  { kind, resource, listUsable }: PoolOrNetworkKind<T>,
   view: (object: T) => { readonly name: string },
   isListed: (object: T) => boolean = () => true,
 ): Promise<readonly { readonly name: string }[]> {
@@ -92,9 +92,9 @@ export async function listViews<T extends KubernetesObject>(
 /** Records a pending pool or network with the config keys of the member in `?target=`. */
 export async function definePending<T extends KubernetesObject>(
   call: Call,
-  { kind, ownKeys, resource }: Definable<T>,
+  { kind, ownKeys, resource }: PoolOrNetworkKind<T>,
   { name, type, config }: Definition,
-  build: (configs: Pending['configs']) => T,
+  build: (configs: PendingPoolOrNetwork['configs']) => T,
 ): Promise<void> {
   // Checks the name, the values and the caller's permission.
   const trial = build(new Map([[call.target ?? '', config]]));
@@ -114,9 +114,9 @@ export async function definePending<T extends KubernetesObject>(
 /** Changes a pending object's keys for the member in `?target=`, without validation. Returns false if it is not pending. */
 export async function changePending<T extends KubernetesObject>(
   call: Call,
-  { kind, resource, ownKeys }: Definable<T>,
+  { kind, resource, ownKeys }: PoolOrNetworkKind<T>,
   name: string,
-  merge: Merge,
+  merge: MergeRequestIntoView,
 ): Promise<boolean> {
   const member = await (call.target && getObject(call, members, call.target, 'Cluster member'));
   const pending = await findPending(call, kind, name);
@@ -134,9 +134,9 @@ export async function changePending<T extends KubernetesObject>(
 /** Calls `create` with the cluster-wide and per-member keys. If a member fails, the pending definitions stay for a retry. */
 export async function completePending<T extends KubernetesObject>(
   call: Call,
-  { kind, ownKeys }: Definable<T>,
+  { kind, ownKeys }: PoolOrNetworkKind<T>,
   { name, type, config }: Definition,
-  create: (shared: Values, configs: Pending['configs']) => Promise<void>,
+  create: (shared: LxdConfigMap, configs: PendingPoolOrNetwork['configs']) => Promise<void>,
 ): Promise<void> {
   const pending = await findPending(call, kind, name);
   const all = (await listIfAllowed(call, members)) ?? [];
@@ -167,7 +167,7 @@ export async function completePending<T extends KubernetesObject>(
   await clearPending(call, kind, name);
 }
 
-export function splitConfig(config: Values, ownKeys: RegExp): Record<'own' | 'shared', Values> {
+export function splitConfig(config: LxdConfigMap, ownKeys: RegExp): Record<'own' | 'shared', LxdConfigMap> {
   const given = Object.entries(config).filter(([, value]) => value !== '');
   const { own = [], shared = [] } = Object.groupBy(given, ([key]) => (ownKeys.test(key) ? 'own' : 'shared'));
   return { own: Object.fromEntries(own), shared: Object.fromEntries(shared) };
@@ -186,7 +186,7 @@ async function changeDefinitions(call: Call, key: string, patch: object | null):
   return holders.length > 0;
 }
 
-function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed }: Pending) {
+function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed }: PendingPoolOrNetwork) {
   return {
     name,
     description: '',
@@ -199,7 +199,7 @@ function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed
 }
 
 /** Returns the fields that a pool and a network have in common, with the member-specific config keys of `member`. */
-export function describeParts(
+export function showPoolOrNetworkFields(
   { target }: Call,
   parts: readonly { readonly name: string; readonly state: string }[] = [],
 ): { readonly status: string; readonly locations: readonly string[]; readonly member: string | undefined } {
@@ -214,13 +214,13 @@ export function describeParts(
   };
 }
 
-function requireOwn(config: Values, ownKeys: RegExp): void {
+function requireOwn(config: LxdConfigMap, ownKeys: RegExp): void {
   const shared = Object.keys(config).find((key) => !ownKeys.test(key));
   if (shared !== undefined)
     throw new LxdError(400, `Config key "${shared}" may not be used as member-specific key`);
 }
 
-function requireSameType(kind: Kind, pending: Pending | undefined, type: string): void {
+function requireSameType(kind: Kind, pending: PendingPoolOrNetwork | undefined, type: string): void {
   if (pending !== undefined && pending.type !== type)
     throw new LxdError(400, `${kind} "${pending.name}" is pending as "${pending.type}", not "${type}"`);
 }

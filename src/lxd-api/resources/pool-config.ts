@@ -2,14 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { withMemberSize } from '../../api/storage/pool-size.ts';
 import { poolForm } from '../../lxd/forms/storage-forms.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { selectPoolKeys } from '../../lxd/pool-settings.ts';
 import type { ConfigRules } from '../../lxd/translate-config.ts';
-import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 
 /** LXD's member-specific keys. Only `source` and `size` can differ between the members of a StoragePool. */
-export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
+export const memberSpecificPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
 /** Three LXD keys map to the field `takeOver`, so each is shown only if the client has written it. */
 const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take_over)$/.test(key)) };
@@ -17,7 +17,7 @@ const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take
 const unsettable = /^(user|volume\.size$|rsync\.bwlimit$)/;
 const note = (): undefined => undefined;
 
-export function showPoolConfig(pool: StoragePool, member: string | undefined): Values {
+export function showPoolConfig(pool: StoragePool, member: string | undefined): LxdConfigMap {
   const entries = [...(pool.spec.members ?? []), ...(pool.status?.members ?? [])];
   const source = entries.find((one) => one.name === member && one.source !== undefined)?.source;
   const size = findOwnSize(pool, member);
@@ -35,8 +35,8 @@ function findOwnSize({ spec }: StoragePool, member: string | undefined): string 
 /** A size that all members share becomes the pool's default, so that it also applies to members that join later. */
 export function buildPool(
   blank: StoragePool,
-  shared: Values,
-  configs: ReadonlyMap<string, Values>,
+  shared: LxdConfigMap,
+  configs: ReadonlyMap<string, LxdConfigMap>,
 ): StoragePool {
   if (new Set(configs.values().map(({ size }) => size)).size <= 1)
     return buildUniformPool(blank, shared, configs);
@@ -49,11 +49,11 @@ export function buildPool(
 
 function buildUniformPool(
   blank: StoragePool,
-  shared: Values,
-  configs: ReadonlyMap<string, Values>,
+  shared: LxdConfigMap,
+  configs: ReadonlyMap<string, LxdConfigMap>,
 ): StoragePool {
   const { description } = blank.spec;
-  const translate = (own: Values, member?: string): StoragePool['spec'] =>
+  const translate = (own: LxdConfigMap, member?: string): StoragePool['spec'] =>
     poolForm.translate({ config: { ...shared, ...own }, description }, blank.spec, { member, note });
   const specs = [...configs].map(([member, own]) => translate(own, member));
   const [common = translate({}), ...others] = specs.map((spec) => ({ ...spec, members: undefined }));
@@ -65,7 +65,7 @@ function buildUniformPool(
   const members = specs.flatMap((spec) => spec.members ?? []);
   const dir = { ...common.dir, requiresSource: true };
   const { source: _source, ...own } = [...configs.values()][0] ?? {};
-  return rememberConfig(
+  return annotateVerbatimConfig(
     rules,
     { ...blank, spec: { ...common, ...(members.length > 0 && { members, ...(common.dir && { dir }) }) } },
     { ...shared, ...own },
@@ -75,7 +75,7 @@ function buildUniformPool(
 export function writePoolConfig(
   stored: StoragePool,
   description: string | undefined,
-  config: Values,
+  config: LxdConfigMap,
   member: string | undefined,
 ): StoragePool {
   const before = showPoolConfig(stored, member);
@@ -90,18 +90,18 @@ export function writePoolConfig(
   return size && size !== before['size'] ? { ...pool, spec: withMemberSize(pool.spec, member, size) } : pool;
 }
 
-function writeSharedConfig(stored: StoragePool, description: string | undefined, given: Values): StoragePool {
+function writeSharedConfig(stored: StoragePool, description: string | undefined, given: LxdConfigMap): StoragePool {
   const shown = showPoolConfig(stored, undefined);
   const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
   // An update may omit a member-specific key, because LXD shows such a key only with `?target=`.
-  if (fixed !== undefined && !ownPoolKeys.test(fixed))
+  if (fixed !== undefined && !memberSpecificPoolKeys.test(fixed))
     throw new LxdError(400, `The key "${fixed}" of a pool cannot be unset`);
-  const kept = Object.entries(shown).filter(([key]) => ownPoolKeys.test(key) && !given[key]);
+  const kept = Object.entries(shown).filter(([key]) => memberSpecificPoolKeys.test(key) && !given[key]);
   const changed = Object.entries(given).filter(
     ([key, value]) => shown[key] !== value || unsettable.test(key),
   );
   const spec = poolForm.translate({ config: Object.fromEntries(changed), description }, stored.spec, {
     note,
   });
-  return rememberConfig(rules, { ...stored, spec }, { ...given, ...Object.fromEntries(kept) });
+  return annotateVerbatimConfig(rules, { ...stored, spec }, { ...given, ...Object.fromEntries(kept) });
 }

@@ -5,26 +5,26 @@ import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { changeObject, checkName, findObject, getObject, requireFreeName } from '../objects.ts';
 import { listUsablePools } from '../own-projects.ts';
-import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { show, updateRoutes } from './requests.ts';
-import { build, removeAndWait, waitUntilReady } from './writes.ts';
+import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
+import { buildObject, removeAndWait, waitUntilReady } from './writes.ts';
 import {
   changePending,
   clearPending,
   completePending,
   definePending,
-  describeParts,
-  listViews,
+  showPoolOrNetworkFields,
+  listPoolOrNetworkViews,
 } from './pending.ts';
-import { buildPool, ownPoolKeys, showPoolConfig, writePoolConfig } from './pool-config.ts';
-import { listUsers, listVisible, usersOf } from './users.ts';
+import { buildPool, memberSpecificPoolKeys, showPoolConfig, writePoolConfig } from './pool-config.ts';
+import { listUsedByEntries, listVisibleObjects, usedByOf } from './users.ts';
 import { locateVolume } from './volumes/volume-access.ts';
 
 const path = '/storage-pools/:pool';
 const pools = {
   kind: 'Pool',
   resource: storagePools,
-  ownKeys: ownPoolKeys,
+  ownKeys: memberSpecificPoolKeys,
   listUsable: listUsablePools,
 } as const;
 
@@ -34,11 +34,11 @@ export const poolRoutes: RouteGroup = {
     { method: 'GET', path: '/storage-pools', handle: listPools },
     { method: 'POST', path: '/storage-pools', handle: createPool },
     { method: 'GET', path, handle: showPool },
-    ...updateRoutes(path, async (call, merge) => {
+    ...buildPutAndPatchRoutes(path, async (call, merge) => {
       if (await changePending(call, pools, call.param('pool'), merge)) return;
       const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
         const body = merge(viewPool(call, stored, () => []));
-        const { member } = describeParts(call, stored.status?.members);
+        const { member } = showPoolOrNetworkFields(call, stored.status?.members);
         return writePoolConfig(stored, body.text('description'), body.values('config') ?? {}, member);
       });
       await waitUntilReady(call, storagePools, changed);
@@ -51,7 +51,7 @@ export const poolRoutes: RouteGroup = {
         const member = call.target ?? call.server.memberName;
         const part = (await getPool(call)).status?.members?.find(({ name }) => name === member);
         if (part === undefined) throw notFound(`Storage pool on member "${member}"`);
-        return sync({
+        return syncResponse({
           space: { used: part.usedBytes ?? 0, total: part.totalBytes ?? 0 },
           inodes: { used: 0, total: 0 },
         });
@@ -67,9 +67,9 @@ function getPool(call: Call): Promise<StoragePool> {
 }
 
 async function readUsers(call: Call): Promise<FindUsers> {
-  const [users, volumes] = await Promise.all([listUsers(call), listVisible(call, storageVolumes)]);
+  const [users, volumes] = await Promise.all([listUsedByEntries(call), listVisibleObjects(call, storageVolumes)]);
   return (pool) => [
-    ...usersOf(users, ({ disk }) => disk?.pool === pool),
+    ...usedByOf(users, ({ disk }) => disk?.pool === pool),
     ...volumes.filter(({ spec }) => spec.pool === pool).map((one) => locateVolume(one)),
   ];
 }
@@ -79,7 +79,7 @@ function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
     metadata: { name },
     spec: { driver, description = '' },
   } = pool;
-  const { member, ...parts } = describeParts(call, pool.status?.members);
+  const { member, ...parts } = showPoolOrNetworkFields(call, pool.status?.members);
   return {
     name,
     description,
@@ -92,15 +92,15 @@ function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
 
 async function showPool(call: Call): Promise<Reply> {
   const findUsers = await readUsers(call);
-  const views = await listViews(call, pools, (one) => viewPool(call, one, findUsers));
+  const views = await listPoolOrNetworkViews(call, pools, (one) => viewPool(call, one, findUsers));
   const view = views.find(({ name }) => name === call.param('pool'));
   if (view === undefined) throw notFound('Storage pool');
-  return show(view);
+  return replyWithEtag(view);
 }
 
 async function listPools(call: Call): Promise<Reply> {
   const findUsers = call.recursion === 0 ? () => [] : await readUsers(call);
-  const views = await listViews(call, pools, (one) => viewPool(call, one, findUsers));
+  const views = await listPoolOrNetworkViews(call, pools, (one) => viewPool(call, one, findUsers));
   return replyWithList(call, views, ({ name }) => pathOf(['storage-pools', name]));
 }
 
@@ -114,7 +114,7 @@ async function createPool(call: Call): Promise<Reply> {
   if (driver === undefined) throw new LxdError(400, 'No driver provided');
   await requireFreeName(call, storagePools, name, `Storage pool "${name}" already exists`);
   const spec = { driver, description, ...(driver === 'dir' && { dir: { optionalQuotas: true } }) };
-  const blank = build(call, storagePools, { name }, { spec });
+  const blank = buildObject(call, storagePools, { name }, { spec });
   const definition = { name, type: driver, config };
   if (call.target === undefined) {
     await completePending(call, pools, definition, async (shared, configs) => {
@@ -127,17 +127,17 @@ async function createPool(call: Call): Promise<Reply> {
       });
     });
   } else await definePending(call, pools, definition, (configs) => buildPool(blank, {}, configs));
-  return created(pathOf(['storage-pools', name]));
+  return createdResponse(pathOf(['storage-pools', name]));
 }
 
 /** The API would accept the deletion of a pool that is in use, and carry it out later. LXD refuses. */
 async function deletePool(call: Call): Promise<Reply> {
   const name = call.param('pool');
   if ((await clearPending(call, 'Pool', name)) && (await findObject(call, storagePools, name)) === undefined)
-    return sync();
+    return syncResponse();
   const pool = await getPool(call);
   if ((await readUsers(call))(name).length > 0)
     throw new LxdError(400, 'The storage pool is currently in use');
   await removeAndWait(call, storagePools, pool);
-  return sync();
+  return syncResponse();
 }

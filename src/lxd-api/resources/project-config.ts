@@ -11,19 +11,19 @@ import { defaultNamespace } from '../../api/names.ts';
 import { isSharing, sharedKinds, sharingAnnotation, type SharedKind } from '../../api/sharing.ts';
 import { asText } from '../../base/json-object.ts';
 import { flag, list, profileKeys, text } from '../../lxd/key-tables.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
-import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 import { findViolations } from '../../api/access/restriction.ts';
-import { withoutHidden } from '../instances/first-profile.ts';
+import { withoutHiddenDevices } from '../instances/first-profile.ts';
 import { configPatchFor } from '../../lxd/instance-settings.ts';
 
 /** The objects behind one LXD project. */
 export interface Project {
   readonly namespace: Namespace;
   /** `spec.hard` of the project's ResourceQuota. */
-  readonly hard?: Values | undefined;
+  readonly hard?: LxdConfigMap | undefined;
   readonly restriction?: RestrictionSpec | undefined;
 }
 
@@ -121,7 +121,7 @@ interface Flat extends Pick<Project, 'hard' | 'restriction'> {
   readonly restricted?: boolean | undefined;
   readonly features?: Partial<Record<SharedKind, boolean>>;
   readonly devices?: Readonly<Record<string, boolean>>;
-  readonly blocked?: Values;
+  readonly blocked?: LxdConfigMap;
 }
 
 function flatten({ namespace: { metadata }, hard, restriction }: Project) {
@@ -137,7 +137,7 @@ function flatten({ namespace: { metadata }, hard, restriction }: Project) {
 }
 
 export function sharesVolumes(namespace: Namespace): boolean {
-  const config: Values = showProject({ namespace }).config;
+  const config: LxdConfigMap = showProject({ namespace }).config;
   return flag().read(config['features.storage.volumes'] ?? '') === false;
 }
 
@@ -149,8 +149,8 @@ export function showProject(project: Project) {
 }
 
 /** Changes only the fields of keys that differ. Keys without a field, such as `user.*`, are kept as they were written. */
-export function translateProject(stored: Project, description: string | undefined, written: Values): Project {
-  const shown: Values = showProject(stored).config;
+export function translateProject(stored: Project, description: string | undefined, written: LxdConfigMap): Project {
+  const shown: LxdConfigMap = showProject(stored).config;
   const given = Object.entries(written).filter(([, value]) => value !== '');
   // A client that leaves out a feature does not mean to turn it off.
   const config = {
@@ -173,7 +173,7 @@ export function translateProject(stored: Project, description: string | undefine
   const namespace = { ...stored.namespace, metadata: { ...stored.namespace.metadata, annotations } };
   const project = { namespace, hard: flat.hard, restriction: buildRestriction(before, flat) };
   const { 'features.storage.volumes': volumes = '', ...rest } = config;
-  const { metadata } = rememberConfig(rules, flatten(project), volumes === 'true' ? rest : config);
+  const { metadata } = annotateVerbatimConfig(rules, flatten(project), volumes === 'true' ? rest : config);
   return { ...project, namespace: { ...namespace, metadata } };
 }
 
@@ -193,7 +193,7 @@ function buildRestriction(
 }
 
 /** The objects of a project that its limits count. */
-export interface Contents {
+export interface QuotaCountedObjects {
   readonly instances: readonly Instance[];
   readonly profiles: readonly Profile[];
   readonly volumes: readonly StorageVolume[];
@@ -205,7 +205,7 @@ function amountOf(value: unknown): number | undefined {
 }
 
 /** Returns, for each limit, the objects that it counts with their amounts. An amount is undefined if the object sets none. */
-function listAmounts({ instances, profiles, volumes }: Contents) {
+function listAmounts({ instances, profiles, volumes }: QuotaCountedObjects) {
   const all = instances.map((one) => ({
     name: one.metadata.name,
     spec: expandSpec(one, profiles) ?? one.spec,
@@ -232,7 +232,7 @@ function listAmounts({ instances, profiles, volumes }: Contents) {
   };
 }
 
-function listUsage({ hard = {} }: Project, contents: Contents) {
+function listUsage({ hard = {} }: Project, contents: QuotaCountedObjects) {
   const amounts = listAmounts(contents);
   return (Object.keys(quotaNames) as (keyof typeof quotaNames)[]).map((key) => ({
     key,
@@ -243,11 +243,11 @@ function listUsage({ hard = {} }: Project, contents: Contents) {
 }
 
 /** Sums the limits of the instances, as LXD does. A limit of -1 means none. */
-export function showUsage(project: Project, contents: Contents) {
+export function showUsage(project: Project, contents: QuotaCountedObjects) {
   const sums = listUsage(project, contents).map(
     ({ key, limit = -1, usage }) => [key, { Limit: limit, Usage: usage }] as const,
   );
-  const config: Values = showProject(project).config;
+  const config: LxdConfigMap = showProject(project).config;
   return {
     resources: {
       ...Object.fromEntries(sums),
@@ -257,7 +257,7 @@ export function showUsage(project: Project, contents: Contents) {
 }
 
 /** LXD refuses a new limit that the project already breaks. A ResourceQuota accepts it, to stop further growth. */
-export function checkLimits(before: Project, wanted: Project, contents: Contents): void {
+export function checkLimits(before: Project, wanted: Project, contents: QuotaCountedObjects): void {
   for (const { key, limit, usage, unlimited } of listUsage(wanted, contents)) {
     if (limit === undefined || limit === amountOf(before.hard?.[quotaNames[key]])) continue;
     const start = `Cannot change "limits.${key}" in project "${wanted.namespace.metadata.name}"`;
@@ -269,9 +269,9 @@ export function checkLimits(before: Project, wanted: Project, contents: Contents
 }
 
 /** LXD also refuses a restriction that the project's instances and profiles already violate. */
-export function checkRestriction(before: Project, wanted: Project, { instances, profiles }: Contents): void {
+export function checkRestriction(before: Project, wanted: Project, { instances, profiles }: QuotaCountedObjects): void {
   const list = ({ restriction: allowed }: Project): readonly string[] =>
-    [...profiles.map(withoutHidden), ...instances].flatMap((one) =>
+    [...profiles.map(withoutHiddenDevices), ...instances].flatMap((one) =>
       (allowed
         ? findViolations(one, { allowed, getProfile: () => undefined, getMember: () => undefined })
         : []

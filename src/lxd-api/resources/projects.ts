@@ -29,20 +29,20 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace, defaultProfile, restrictionName, systemNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isSharing, originalOf, sharedKinds } from '../../api/sharing.ts';
+import { isSharing, originalOfSharedCopy, sharedKinds } from '../../api/sharing.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
-import type { Values } from '../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { followRename } from '../../runtime/follow-rename.ts';
+import { propagateRename } from '../../runtime/propagate-rename.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { blankFirstProfile } from '../instances/first-profile.ts';
+import { presentEmptyDefaultProfile } from '../instances/first-profile.ts';
 import { checkName, findObject, getObject, listIfAllowed, listObjects, changeObject } from '../objects.ts';
 import { findOwnNamespaces } from '../own-projects.ts';
-import { created, LxdError, sync, type Reply } from '../reply.ts';
-import { show, updateRoutes } from './requests.ts';
-import { build, discard, removeAndWait, copyAs } from './writes.ts';
+import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
+import { buildObject, deleteAfterFailure, removeAndWait, copyAsNewObject } from './writes.ts';
 import { buildCatalog } from './images/catalog.ts';
 import {
   checkLimits,
@@ -50,11 +50,11 @@ import {
   showProject,
   showUsage,
   translateProject,
-  type Contents,
+  type QuotaCountedObjects,
   type Project,
   checkRestriction,
 } from './project-config.ts';
-import { waitForCopies } from './sharing.ts';
+import { waitForSharedCopies } from './sharing.ts';
 
 const path = '/projects/:name';
 /** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
@@ -86,8 +86,8 @@ export const projectRoutes: RouteGroup = {
   routes: [
     { method: 'GET', path: '/projects', handle: listProjects },
     { method: 'POST', path: '/projects', handle: createProject },
-    { method: 'GET', path, handle: async (call) => show(await viewProject(call, await getProject(call))) },
-    ...updateRoutes(path, async (call, merge) => {
+    { method: 'GET', path, handle: async (call) => replyWithEtag(await viewProject(call, await getProject(call))) },
+    ...buildPutAndPatchRoutes(path, async (call, merge) => {
       const project = await getProject(call);
       const body = merge({ ...showProject(project), used_by: [] });
       const wanted = translateProject(project, body.text('description'), body.values('config') ?? {});
@@ -112,7 +112,7 @@ export const projectRoutes: RouteGroup = {
       path: `${path}/state`,
       async handle(call) {
         const project = await getProject(call);
-        return sync(showUsage(project, await readContents(within(call, project.namespace))));
+        return syncResponse(showUsage(project, await readContents(within(call, project.namespace))));
       },
     },
   ],
@@ -122,7 +122,7 @@ function within(call: Call, { metadata }: Namespace): Call {
   return { ...call, namespace: metadata.name };
 }
 
-async function readContents(call: Call): Promise<Contents> {
+async function readContents(call: Call): Promise<QuotaCountedObjects> {
   return {
     instances: await listObjects(call, instances),
     profiles: await listObjects(call, profiles),
@@ -136,9 +136,9 @@ function listShared({ namespace }: Project): readonly boolean[] {
 
 /** Waits until shared images and profiles are copied or removed. With `isNew`, hides the new default profile's devices. */
 async function settleProfiles(call: Call, { namespace }: Project, isNew: boolean): Promise<void> {
-  for (const kind of sharedKinds) await waitForCopies(call, kind, isSharing(namespace, kind));
+  for (const kind of sharedKinds) await waitForSharedCopies(call, kind, isSharing(namespace, kind));
   if (isNew && !isSharing(namespace, 'profiles'))
-    await blankFirstProfile(call).catch(ignoreReasons('Forbidden'));
+    await presentEmptyDefaultProfile(call).catch(ignoreReasons('Forbidden'));
 }
 
 async function isEmpty(call: Call, namespace: Namespace): Promise<boolean> {
@@ -153,7 +153,7 @@ async function listProjects(call: Call): Promise<Reply> {
   const all = (await listIfAllowed(call, namespaces)) ?? (await findOwnNamespaces(call));
   const shown = all.filter(({ metadata }) => ![systemNamespace, 'kube-system'].includes(metadata.name));
   const locate = ({ name }: { readonly name: string }): string => pathOf(['projects', name]);
-  if (call.recursion === 0) return sync(shown.map(({ metadata }) => locate(metadata)));
+  if (call.recursion === 0) return syncResponse(shown.map(({ metadata }) => locate(metadata)));
   const views = [];
   for (const namespace of shown) views.push(await viewProject(call, await readProject(call, namespace)));
   return replyWithList(call, views, locate);
@@ -171,7 +171,7 @@ async function readProject(call: Call, namespace: Namespace): Promise<Project> {
   ]);
   return {
     namespace,
-    hard: valueAt(quota, ['spec', 'hard']) as Values | undefined,
+    hard: valueAt(quota, ['spec', 'hard']) as LxdConfigMap | undefined,
     restriction: restriction?.spec,
   }; // the API has validated it
 }
@@ -185,7 +185,7 @@ async function viewProject(call: Call, project: Project) {
 
 async function listContents(call: Call, namespace: Namespace): Promise<readonly string[]> {
   const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
-    ((await listIfAllowed(call, resource)) ?? []).filter((one) => originalOf(one) === undefined);
+    ((await listIfAllowed(call, resource)) ?? []).filter((one) => originalOfSharedCopy(one) === undefined);
   // Skip cached images if the project shares images: a client cannot see them, and so could never empty the project.
   const own = (await list(images)).filter(
     ({ spec }) => spec.cached !== true || !isSharing(namespace, 'images'),
@@ -213,11 +213,11 @@ async function listContents(call: Call, namespace: Namespace): Promise<readonly 
 async function createProject(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('project', body.text('name'));
-  const blank = { namespace: build(call, namespaces, { name }, {}) };
+  const blank = { namespace: buildObject(call, namespaces, { name }, {}) };
   const wanted = translateProject(blank, body.text('description'), body.values('config') ?? {});
   body.finish();
   await establish(call, wanted);
-  return created(pathOf(['projects', name]));
+  return createdResponse(pathOf(['projects', name]));
 }
 
 async function establish(call: Call, wanted: Project): Promise<void> {
@@ -227,7 +227,7 @@ async function establish(call: Call, wanted: Project): Promise<void> {
   const namespace = await call.clusterApi.create(namespaces, wanted.namespace, call.signal);
   await writeProject(call, { namespace }, wanted, false).catch(async (error: unknown) => {
     // A project must not exist without the limits that were asked for.
-    await discard(call, namespaces, namespace);
+    await deleteAfterFailure(call, namespaces, namespace);
     throw error;
   });
   await settleProfiles(within(call, namespace), wanted, true);
@@ -240,19 +240,19 @@ async function renameProject(call: Call): Promise<Reply> {
   body.finish();
   await requireEmpty(call, project.namespace, 'renamed');
   const profile = await findObject(within(call, project.namespace), profiles, defaultProfile);
-  await establish(call, { ...project, namespace: copyAs(name, project.namespace) });
+  await establish(call, { ...project, namespace: copyAsNewObject(name, project.namespace) });
   return call.startOperation({
     description: 'Renaming project',
     async run(lasting) {
       const to = { ...lasting, namespace: name };
-      if (profile !== undefined && originalOf(profile) === undefined)
+      if (profile !== undefined && originalOfSharedCopy(profile) === undefined)
         await changeObject(to, profiles, await getObject(to, profiles, defaultProfile), (stored) => ({
           ...stored,
           metadata: { ...stored.metadata, annotations: { ...profile.metadata.annotations } },
           spec: profile.spec,
         }));
       const from = { kind: namespaces.kind, name: project.namespace.metadata.name };
-      await followRename(lasting.clusterApi, { from, to: name }, lasting.signal);
+      await propagateRename(lasting.clusterApi, { from, to: name }, lasting.signal);
       await removeAndWait(lasting, namespaces, project.namespace);
     },
   });
@@ -286,7 +286,7 @@ async function writeSpec<T extends KubernetesObject>(
   else if (before !== undefined)
     await clusterApi.mergePatch(resource, { namespace, name }, { spec }, { isDryRun }, signal);
   else
-    await clusterApi.create(resource, build<KubernetesObject>(call, resource, { name }, { spec }), signal, {
+    await clusterApi.create(resource, buildObject<KubernetesObject>(call, resource, { name }, { spec }), signal, {
       isDryRun,
     });
 }
@@ -296,7 +296,7 @@ async function deleteProject(call: Call): Promise<Reply> {
   const namespace = await getObject(call, namespaces, call.param('name'), 'Project');
   await requireEmpty(call, namespace, 'removed');
   await removeAndWait(call, namespaces, namespace);
-  return sync();
+  return syncResponse();
 }
 
 async function requireEmpty(call: Call, namespace: Namespace, verb: 'removed' | 'renamed'): Promise<void> {

@@ -2,7 +2,7 @@ import { asObject, isJsonObject } from '../../base/json-object.ts';
 import { Body } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
-import { LxdError, sync, type Reply } from '../reply.ts';
+import { LxdError, syncResponse, type Reply } from '../reply.ts';
 
 /** The fields that a PUT can change, of all kinds in this directory. */
 const writableFields = [
@@ -11,20 +11,20 @@ const writableFields = [
 ];
 
 /** Checks `If-Match` against the current view, and returns the desired view. A PATCH starts from `base`, or else the view. */
-export type Merge = (view: object, base?: object) => Body;
+export type MergeRequestIntoView = (view: object, base?: object) => Body;
 
 function tagOf(view: object): string {
   return etagOf(Object.fromEntries(Object.entries(view).filter(([name]) => writableFields.includes(name))));
 }
 
-export function show(view: object): Reply {
-  return sync(view, tagOf(view));
+export function replyWithEtag(view: object): Reply {
+  return syncResponse(view, tagOf(view));
 }
 
 /** A PATCH is a PUT of the current view with the given fields, where maps are merged by key. */
-export function updateRoutes(
+export function buildPutAndPatchRoutes(
   path: string,
-  update: (call: Call, merge: Merge) => Promise<void>,
+  update: (call: Call, merge: MergeRequestIntoView) => Promise<void>,
   moreFields: readonly string[] = [],
 ): readonly Route[] {
   return (['PUT', 'PATCH'] as const).map((method) => ({
@@ -43,7 +43,7 @@ export function updateRoutes(
         ]);
         return new Body({ ...current, ...Object.fromEntries(given) });
       });
-      return sync();
+      return syncResponse();
     },
   }));
 }

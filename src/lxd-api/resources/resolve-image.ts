@@ -5,16 +5,16 @@ import { imageType } from '../../api/defaults.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
-import { nameRemoteImage, typeFor } from '../../api/image/remote-word.ts';
+import { nameRemoteImage, imageTypeForVmFlag } from '../../api/image/remote-image-ref.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { originalOf } from '../../api/sharing.ts';
+import { originalOfSharedCopy } from '../../api/sharing.ts';
 import { createImage, findAlias, findByPrefix, readCatalog, waitForImage } from './images/image-access.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { listObjects } from '../objects.ts';
 import { LxdError } from '../reply.ts';
-import { discard } from './writes.ts';
-import { isOfLxdServer, pullImage } from './images/store-image.ts';
+import { deleteAfterFailure } from './writes.ts';
+import { isLxdServerSource, pullImage } from './images/store-image.ts';
 
 type ImageType = NonNullable<Image['spec']['type']>;
 
@@ -40,7 +40,7 @@ export async function resolveImage(
 ): Promise<Image> {
   source.finish(sourceFields);
   const isRemote = source.text('server') !== undefined;
-  if (isRemote && !isOfLxdServer(source)) return pullCached(call, source, type, progress);
+  if (isRemote && !isLxdServerSource(source)) return pullCached(call, source, type, progress);
   // As in LXD, an image that the project has already is not downloaded from another LXD server.
   const known =
     isRemote &&
@@ -61,7 +61,7 @@ async function findLocal(call: Call, source: Body): Promise<Image> {
   const fingerprint = source.text('fingerprint') ?? '';
   const project = toObjectName(source.text('project') ?? call.namespace, 'project');
   const catalog = await readCatalog(call);
-  const hasCopies = catalog.some(({ images: all }) => all.some(originalOf));
+  const hasCopies = catalog.some(({ images: all }) => all.some(originalOfSharedCopy));
   if (project !== call.namespace && !(project === defaultNamespace && hasCopies))
     throw new LxdError(400, 'An image of another project is not supported: import it into this project');
   if (alias === '' && fingerprint === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
@@ -116,7 +116,7 @@ async function pullCached(
   if (known !== undefined) return waitForImage(call, known, progress);
   const name = nameRemoteImage({ ...source, vm });
   const isFree = name.length <= 63 && !all.some(({ metadata }) => metadata.name === name);
-  const spec = { source, ...typeFor({ vm }), autoUpdate: true, cached: true };
+  const spec = { source, ...imageTypeForVmFlag({ vm }), autoUpdate: true, cached: true };
   const created = await createImage(call, spec, isFree ? name : undefined).catch(
     ignoreReasons('AlreadyExists'),
   );
@@ -124,7 +124,7 @@ async function pullCached(
   if (created === undefined) return pullCached(call, given, type, progress);
   return waitForImage(call, created, progress).catch(async (error: unknown) => {
     // Delete the Image, or a member would keep retrying a misspelt alias.
-    if (!call.signal.aborted) await discard(call, images, created);
+    if (!call.signal.aborted) await deleteAfterFailure(call, images, created);
     throw error;
   });
 }

@@ -6,7 +6,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { images, profiles } from '../../api/generated/resources.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isImage, isSharing, originalOf, sharedKinds, type SharedKind } from '../../api/sharing.ts';
+import { isImage, isSharing, originalOfSharedCopy, sharedKinds, type SharedKind } from '../../api/sharing.ts';
 import { planSharedCopies } from '../../operations/plan-shared-copies.ts';
 import type { Call, Route } from '../call.ts';
 import { findObject, listIfAllowed } from '../objects.ts';
@@ -18,7 +18,7 @@ const pollMs = 50;
 const resources: Readonly<Record<SharedKind, Resource<Image | Profile>>> = { images, profiles };
 
 /** Redirects a call for shared images or profiles to the default project, as the same caller. Other calls are unchanged. */
-export async function followSharing(call: Call, { method, path }: Route): Promise<Call> {
+export async function redirectToDefaultProject(call: Call, { method, path }: Route): Promise<Call> {
   const kind = sharedKinds.find((one) => path.startsWith(`/${one}`));
   const isOfVolume = path.startsWith('/storage-pools/:pool/volumes');
   const mayUseCopies = method !== 'GET' && /^\/instances(\/:name(\/state|\/rebuild)?)?$/.test(path);
@@ -26,7 +26,7 @@ export async function followSharing(call: Call, { method, path }: Route): Promis
   const namespace = await findObject(call, namespaces, call.namespace).catch(ignoreReasons('Forbidden'));
   if (namespace === undefined) return call;
   if (mayUseCopies)
-    for (const one of sharedKinds) if (isSharing(namespace, one)) await waitForCopies(call, one, true);
+    for (const one of sharedKinds) if (isSharing(namespace, one)) await waitForSharedCopies(call, one, true);
   if (isOfVolume) return sharesVolumes(namespace) ? inDefault(call) : call;
   if (kind === undefined || !isSharing(namespace, kind)) return call;
   if (kind === 'profiles' && (await concernsOwnProfile(call, method, path))) return call;
@@ -38,7 +38,7 @@ export async function followSharing(call: Call, { method, path }: Route): Promis
 
 /** A project's own profile takes the place of a shared one of its name, so that is the one to show and to change. */
 async function concernsOwnProfile(call: Call, method: string, path: string): Promise<boolean> {
-  const own = ((await listIfAllowed(call, profiles)) ?? []).filter((one) => originalOf(one) === undefined);
+  const own = ((await listIfAllowed(call, profiles)) ?? []).filter((one) => originalOfSharedCopy(one) === undefined);
   return path === '/profiles'
     ? method === 'GET' && own.length > 0
     : own.some(({ metadata }) => metadata.name === call.param('name'));
@@ -55,7 +55,7 @@ function inDefault(call: Call): Call {
 }
 
 /** Waits briefly for the controller, so that a request sees what the same client has just changed. */
-export async function waitForCopies(call: Call, kind: SharedKind, isShared: boolean): Promise<void> {
+export async function waitForSharedCopies(call: Call, kind: SharedKind, isShared: boolean): Promise<void> {
   const endMs = call.clock.now() + catchUpMs;
   do {
     const originals = isShared ? await listIfAllowed(inDefault(call), resources[kind]) : [];
@@ -63,7 +63,7 @@ export async function waitForCopies(call: Call, kind: SharedKind, isShared: bool
     if (originals === undefined || present === undefined) return;
     const isArriving = (one: Image | Profile): boolean =>
       isImage(one) &&
-      originalOf(one) !== undefined &&
+      originalOfSharedCopy(one) !== undefined &&
       one.status?.digest === undefined &&
       !isTrue(one.status, 'Stalled');
     if (planSharedCopies(call.namespace, originals, present).length === 0 && !present.some(isArriving))

@@ -10,13 +10,13 @@ import { listObjects } from '../objects.ts';
 type Device = NonNullable<InstanceSpec['devices']>[string];
 
 /** An instance with the devices of its profiles, or a profile. */
-export interface User extends Pick<KubernetesObject, 'kind' | 'metadata'> {
+export interface UsedByEntry extends Pick<KubernetesObject, 'kind' | 'metadata'> {
   readonly path: string;
   readonly devices: Readonly<Record<string, Device>>;
 }
 
 /** Lists the objects of all projects, or of those that the caller may see. */
-export function listVisible<T extends KubernetesObject>(
+export function listVisibleObjects<T extends KubernetesObject>(
   call: Call,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
@@ -24,7 +24,7 @@ export function listVisible<T extends KubernetesObject>(
 }
 
 /** Reads the specs, because the condition InUse lags and names only some users. */
-export async function listUsers(call: Call, list = listVisible): Promise<readonly User[]> {
+export async function listUsedByEntries(call: Call, list = listVisibleObjects): Promise<readonly UsedByEntry[]> {
   const [all, shared] = await Promise.all([list(call, instances), list(call, profiles)]);
   const byProject = Map.groupBy(shared, ({ metadata }) => metadata.namespace);
   const expanded = all.map((one) => ({
@@ -39,6 +39,6 @@ export async function listUsers(call: Call, list = listVisible): Promise<readonl
   }));
 }
 
-export function usersOf(users: readonly User[], isMeant: (device: Device) => boolean): string[] {
+export function usedByOf(users: readonly UsedByEntry[], isMeant: (device: Device) => boolean): string[] {
   return users.filter(({ devices }) => Object.values(devices).some(isMeant)).map(({ path }) => path);
 }

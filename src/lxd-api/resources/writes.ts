@@ -1,4 +1,4 @@
-import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
+import { findCondition, isTrue, type ObjectWithConditions } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
@@ -11,7 +11,7 @@ import { LxdError } from '../reply.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
 /** Builds an object in the project's namespace, or a cluster-scoped one. */
-export function build<T extends KubernetesObject>(
+export function buildObject<T extends KubernetesObject>(
   { namespace }: Call,
   { apiVersion, kind, namespaced }: Resource<T>,
   metadata: ObjectMeta,
@@ -20,9 +20,9 @@ export function build<T extends KubernetesObject>(
   return { apiVersion, kind, metadata: { ...(namespaced && { namespace }), ...metadata }, ...rest } as T; // `rest` has the other fields of T
 }
 
-export function create<T extends KubernetesObject>(...order: Parameters<typeof build<T>>): Promise<T> {
+export function create<T extends KubernetesObject>(...order: Parameters<typeof buildObject<T>>): Promise<T> {
   const [{ clusterApi, signal }, resource] = order;
-  return clusterApi.create(resource, build(...order), signal);
+  return clusterApi.create(resource, buildObject(...order), signal);
 }
 
 export function remove<T extends KubernetesObject>(
@@ -34,7 +34,7 @@ export function remove<T extends KubernetesObject>(
 }
 
 /** Deletes an object after a failure, even if the client has disconnected. Ignores errors, so that the first one is reported. */
-export async function discard<T extends KubernetesObject>(
+export async function deleteAfterFailure<T extends KubernetesObject>(
   call: Call,
   resource: Resource<T>,
   object: T,
@@ -43,7 +43,7 @@ export async function discard<T extends KubernetesObject>(
 }
 
 /** Returns when the name is free again. */
-export async function removeAndWait<T extends Conditioned>(
+export async function removeAndWait<T extends ObjectWithConditions>(
   call: Call,
   resource: Resource<T>,
   object: T,
@@ -56,7 +56,7 @@ export async function removeAndWait<T extends Conditioned>(
 }
 
 /** Waits until the current spec is in effect, and fails if the object stalls. */
-export function waitUntilReady<T extends Conditioned>(
+export function waitUntilReady<T extends ObjectWithConditions>(
   call: Call,
   resource: Resource<T>,
   object: T,
@@ -86,7 +86,7 @@ export async function runOperation(
 }
 
 /** Changes an object and waits with `settle`. If that fails, reverts the change, because LXD does not store a failed one. */
-export async function changeOrRevert<T extends Conditioned & { readonly spec?: object | undefined }>(
+export async function changeOrRevert<T extends ObjectWithConditions & { readonly spec?: object | undefined }>(
   call: Call,
   resource: Resource<T>,
   given: T,
@@ -112,7 +112,7 @@ export async function changeOrRevert<T extends Conditioned & { readonly spec?: o
 }
 
 /** Returns the object as a new one, without its identity and status. */
-export function copyAs<T extends KubernetesObject>(name: string, object: T, namespace?: string): T {
+export function copyAsNewObject<T extends KubernetesObject>(name: string, object: T, namespace?: string): T {
   const { labels, annotations } = object.metadata;
   return { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
 }

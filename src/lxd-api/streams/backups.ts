@@ -5,11 +5,11 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { Call, OperationOrder, Route } from '../call.ts';
-import { never } from '../../lxd/views/instance-view.ts';
+import type { Call, StartOperationOptions, Route } from '../call.ts';
+import { goZeroTime } from '../../lxd/views/instance-view.ts';
 import { replyWithList } from '../collection.ts';
 import { checkName, listObjects } from '../objects.ts';
-import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
+import { LxdError, notFound, notSupported, syncResponse, type Reply } from '../reply.ts';
 import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Body } from '../body.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
@@ -17,7 +17,7 @@ import { create, removeAndWait } from '../resources/writes.ts';
 import { followSnapshot, renameSnapshot } from '../instances/snapshot-routes.ts';
 import {
   isLxdBackup,
-  lxdBackupMark,
+  lxdBackupDescriptionPrefix,
   nameSnapshotOf,
   selectSnapshots,
   shortNameOf,
@@ -35,7 +35,7 @@ interface Subjects<T extends KubernetesObject> {
   readonly noun: string;
   readonly get: (call: Call) => Promise<T>;
   /** Returns the subject's own path under its kind. */
-  readonly locate: (subject: T) => NonNullable<OperationOrder['resources']>;
+  readonly locate: (subject: T) => NonNullable<StartOperationOptions['resources']>;
 }
 
 /** The routes below `base`, which is the path of one instance or volume. */
@@ -48,7 +48,7 @@ export function backupRoutes<T extends KubernetesObject>(
   return [
     { method: 'GET', path: all, handle: (call) => listBackups(call, subjects) },
     { method: 'POST', path: all, handle: (call) => createBackup(call, subjects) },
-    { method: 'GET', path: one, handle: async (call) => sync(showBackup(await getBackup(call, subjects))) },
+    { method: 'GET', path: one, handle: async (call) => syncResponse(showBackup(await getBackup(call, subjects))) },
     { method: 'POST', path: one, handle: (call) => renameBackup(call, subjects) },
     { method: 'DELETE', path: one, handle: (call) => deleteBackup(call, subjects) },
     { method: 'GET', path: `${one}/export`, handle: (call) => exportBackup(call, subjects) },
@@ -59,8 +59,8 @@ export function showBackup(snapshot: Snapshot) {
   const isAlone = snapshot.spec.description?.includes('-instance-') === true;
   return {
     name: shortNameOf(snapshot).slice(prefix.length),
-    created_at: snapshot.status?.takenAt ?? never,
-    expires_at: snapshot.spec.expiresAt ?? never,
+    created_at: snapshot.status?.takenAt ?? goZeroTime,
+    expires_at: snapshot.spec.expiresAt ?? goZeroTime,
     ...(snapshot.spec.of.kind === 'Instance' ? { instance_only: isAlone } : { volume_only: isAlone }),
     optimized_storage: false,
   };
@@ -117,7 +117,7 @@ async function createBackup<T extends KubernetesObject>(
   body.finish(['expires_at', 'name', 'version']);
   const options = `export-${isAlone ? 'instance' : 'all'}-${compression}`;
   const of = { kind: resource.kind as SnapshotOf['kind'], name: subject.metadata.name }; // one of the two kinds of subjects
-  const spec = { of, description: lxdBackupMark + options, expiresAt: readExpiry(body) };
+  const spec = { of, description: lxdBackupDescriptionPrefix + options, expiresAt: readExpiry(body) };
   const snapshot =
     body.text('name') === undefined
       ? undefined
@@ -167,6 +167,6 @@ async function readOptions<T extends KubernetesObject>(call: Call, subjects: Sub
   const name = call.param('backup');
   const snapshot = optionsPattern.test(name) ? undefined : await getBackup(call, subjects);
   const [, content, compression] =
-    optionsPattern.exec(snapshot?.spec.description?.slice(lxdBackupMark.length) ?? name) ?? [];
+    optionsPattern.exec(snapshot?.spec.description?.slice(lxdBackupDescriptionPrefix.length) ?? name) ?? [];
   return { subject: await subjects.get(call), snapshot, content, compression };
 }

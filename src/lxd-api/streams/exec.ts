@@ -3,15 +3,15 @@ import { isApiError } from '../../api/api-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { RemoteStreams } from '../../runtime/run-remote.ts';
 import type { Body } from '../body.ts';
-import type { Call, OperationOrder } from '../call.ts';
+import type { Call, StartOperationOptions } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { LxdError, type Reply } from '../reply.ts';
 import { Channels } from './channels.ts';
-import { recordingsOf } from './recordings.ts';
+import { execOutputRecordingsOf } from './recordings.ts';
 import { getRunningInstance, openSession, subresourcePath } from './subresource.ts';
 
 type Parameter = [name: string, value: string];
-type Report = Parameters<OperationOrder['run']>[1];
+type Report = Parameters<StartOperationOptions['run']>[1];
 
 /** The command and its environment travel in the URL of the subresource. */
 const maxPathBytes = 120 * 1024;
@@ -101,7 +101,7 @@ function runDiscarded(call: Call, path: string): Promise<number> {
 }
 
 async function runRecorded(call: Call, path: string, report: Report): Promise<number> {
-  const recordings = recordingsOf(call);
+  const recordings = execOutputRecordingsOf(call);
   const [stdout, stderr] = recordings.begin(call);
   try {
     const code = await runWith(call, path, { stdout: stdout.stream, stderr: stderr.stream });

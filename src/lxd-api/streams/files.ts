@@ -9,7 +9,7 @@ import { orAborted } from '../../base/or-aborted.ts';
 import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
 import { getInstance } from '../instances/read-related-objects.ts';
-import { LxdError, sync, type Reply } from '../reply.ts';
+import { LxdError, syncResponse, type Reply } from '../reply.ts';
 import { readHeader, subresourcePath } from './subresource.ts';
 
 const maxTargetBytes = 4_095;
@@ -30,7 +30,7 @@ export async function getFile(call: Call): Promise<Reply | undefined> {
     response.writeHead(200, sized).end();
   } else if (type === 'directory') {
     const { entries } = (await json(answer)) as { entries: readonly { name: string }[] }; // the member limits the response's size
-    return { ...sync(entries.map(({ name }) => name)), headers };
+    return { ...syncResponse(entries.map(({ name }) => name)), headers };
   } else if (type === 'symlink') {
     // LXD returns an absolute target.
     const target = posix.resolve(posix.dirname(at), await readTarget(answer));
@@ -46,7 +46,7 @@ export async function postFile(call: Call): Promise<Reply> {
   if (write !== 'overwrite' && write !== 'append') throw new LxdError(400, `Bad file write mode: ${write}`);
   const put = async (query: Record<string, string>, body = Readable.from([])): Promise<Reply> => {
     await text(await askFiles(call, { method: 'PUT', body }, { ...query, at }));
-    return sync();
+    return syncResponse();
   };
   if (type === 'directory') return put({ action: 'mkdir', ...readOwner(call, '750') });
   if (type === 'file')
@@ -62,7 +62,7 @@ export async function postFile(call: Call): Promise<Reply> {
 
 export async function deleteFile(call: Call): Promise<Reply> {
   await text(await askFiles(call, { method: 'DELETE' }, { path: readPath(call) }));
-  return sync();
+  return syncResponse();
 }
 
 async function askFiles(

@@ -3,24 +3,24 @@ import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { ImportStatus } from '../../api/formats/export-index.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
+import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { Call, OperationOrder } from '../call.ts';
+import type { Call, StartOperationOptions } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { checkName, findObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { readHeader } from './subresource.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
-import { grantNew } from '../instances/grants.ts';
+import { grantNewHostAccess } from '../instances/grants.ts';
 
 const gzipMagic = Buffer.of(0x1f, 0x8b);
 
-type Resources = NonNullable<OperationOrder['resources']>;
+type Resources = NonNullable<StartOperationOptions['resources']>;
 
 /** `POST /instances` with an archive as its body. */
 export async function importBackup(call: Call): Promise<Reply> {
@@ -60,9 +60,9 @@ export async function importArchive<T extends KubernetesObject>(
         if (
           made !== undefined &&
           made.metadata.uid === first.uid &&
-          made.metadata.annotations?.[unacceptedAnnotation] === undefined
+          made.metadata.annotations?.[unacceptedSettingsAnnotation] === undefined
         )
-          await grantNew(lasting, [[undefined, made]]);
+          await grantNewHostAccess(lasting, [[undefined, made]]);
         let last = first;
         for await (const status of statuses) last = status;
         if (last.phase !== 'Succeeded') throw new Error(last.message ?? 'The import ended without a result');

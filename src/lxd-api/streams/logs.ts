@@ -5,8 +5,8 @@ import { sendContent } from '../../runtime/send-content.ts';
 import type { Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { getInstance } from '../instances/read-related-objects.ts';
-import { LxdError, notFound, sync, type Reply } from '../reply.ts';
-import { recordingsOf } from './recordings.ts';
+import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
+import { execOutputRecordingsOf } from './recordings.ts';
 import { subresourcePath } from './subresource.ts';
 
 const consoleFile = 'console.log';
@@ -14,17 +14,17 @@ const contentType = { 'content-type': 'application/octet-stream' };
 
 export async function listLogs(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
-  const recorded = recordingsOf(call)
+  const recorded = execOutputRecordingsOf(call)
     .list(call)
     .map(({ file }) => file);
   const files = [consoleFile, nameDriverLog(instance), ...recorded];
-  return sync(files.map((file) => pathOf(['instances', instance.metadata.name, 'logs', file])));
+  return syncResponse(files.map((file) => pathOf(['instances', instance.metadata.name, 'logs', file])));
 }
 
-export async function listRecorded(call: Call): Promise<Reply> {
+export async function listExecOutputLogs(call: Call): Promise<Reply> {
   const { name } = (await getInstance(call)).metadata;
-  return sync(
-    recordingsOf(call)
+  return syncResponse(
+    execOutputRecordingsOf(call)
       .list(call)
       .map(({ file }) => pathOf(['instances', name, 'logs', 'exec-output', file])),
   );
@@ -34,7 +34,7 @@ export async function sendLog(call: Call): Promise<undefined> {
   const file = call.param('file');
   if (file === consoleFile) return sendConsoleLog(call);
   const instance = await getInstance(call);
-  const recording = recordingsOf(call)
+  const recording = execOutputRecordingsOf(call)
     .list(call)
     .find((one) => one.file === file);
   const content =
@@ -48,13 +48,13 @@ export async function sendLog(call: Call): Promise<undefined> {
 export async function deleteLog(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const file = call.param('file');
-  const recordings = recordingsOf(call);
+  const recordings = execOutputRecordingsOf(call);
   if (file === consoleFile || file === nameDriverLog(instance))
     throw new LxdError(400, `${file} may not be deleted`);
   const recording = recordings.list(call).find((one) => one.file === file);
   if (recording === undefined) throw notFound('Log file');
   recordings.remove(recording);
-  return sync();
+  return syncResponse();
 }
 
 export async function sendConsoleLog(call: Call): Promise<undefined> {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Writable } from 'node:stream';
-import { Counts } from '../../base/counts.ts';
+import { KeyedCounters } from '../../base/counts.ts';
 import { keyOfCaller, type Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { LxdError } from '../reply.ts';
@@ -32,7 +32,7 @@ const keptMs = 10 * 60_000;
 /** Recorded output, held in this member's memory like its operation. Each namespace has a share of that memory. */
 class Recordings {
   readonly #all = new Set<Recording>();
-  readonly #bytes = new Counts();
+  readonly #bytes = new KeyedCounters();
 
   constructor(stopping: AbortSignal) {
     stopping.addEventListener('abort', () => {
@@ -124,7 +124,7 @@ function describeFull(namespace: string): string {
 
 const byMember = new WeakMap<Call['operations'], Recordings>();
 
-export function recordingsOf({ operations, lasting }: Call): Recordings {
+export function execOutputRecordingsOf({ operations, lasting }: Call): Recordings {
   const recordings = byMember.get(operations) ?? new Recordings(lasting);
   byMember.set(operations, recordings);
   return recordings;

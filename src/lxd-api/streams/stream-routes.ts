@@ -11,7 +11,7 @@ import { backupRoutes } from './backups.ts';
 import { Channels } from './channels.ts';
 import { exec } from './exec.ts';
 import { deleteFile, getFile, postFile } from './files.ts';
-import { deleteLog, listLogs, listRecorded, sendConsoleLog, sendLog } from './logs.ts';
+import { deleteLog, listLogs, listExecOutputLogs, sendConsoleLog, sendLog } from './logs.ts';
 import { getRunningInstance, openSession, subresourcePath } from './subresource.ts';
 
 export const streamRoutes: RouteGroup = {
@@ -48,7 +48,7 @@ export const streamRoutes: RouteGroup = {
     { method: 'GET', path: '/instances/:name/console', handle: sendConsoleLog },
     { method: 'POST', path: '/instances/:name/console', handle: attachConsole },
     { method: 'GET', path: '/instances/:name/logs', handle: listLogs },
-    { method: 'GET', path: '/instances/:name/logs/exec-output', handle: listRecorded },
+    { method: 'GET', path: '/instances/:name/logs/exec-output', handle: listExecOutputLogs },
     { method: 'GET', path: '/instances/:name/logs/exec-output/:file', handle: sendLog },
     { method: 'DELETE', path: '/instances/:name/logs/exec-output/:file', handle: deleteLog },
     { method: 'GET', path: '/instances/:name/logs/:file', handle: sendLog },

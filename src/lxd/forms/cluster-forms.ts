@@ -4,13 +4,13 @@ import type { ClusterProxy, ClusterSpec } from '../../api/generated/cluster.ts';
 import type { MemberSpec } from '../../api/generated/member.ts';
 import type { ReplicatorSpec } from '../../api/generated/replicator.ts';
 import { settingRules } from '../cluster-settings.ts';
-import { atKey, KeyError } from '../key-error.ts';
+import { withKeyErrorPath, KeyError } from '../key-error.ts';
 import { integer, text } from '../key-tables.ts';
-import type { Values } from '../lxd-objects.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import { proxyKeys, translateProxyKeys } from '../proxy-keys.ts';
 import { patchSpec, type ConfigRules } from '../translate-config.ts';
-import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
-import { fitName } from './site-naming.ts';
+import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import { sanitizeName } from './site-naming.ts';
 
 const free = /^user\../;
 
@@ -24,7 +24,7 @@ export const clusterForm: LxdForm<ClusterSpec> = {
       ([key, value]) => !proxyKeys.has(key) && !isUnchanged(key, value, site),
     );
     const spec = translateCommon(settingRules, { config: Object.fromEntries(shared) }, stored, site);
-    return patchSpec(spec, { proxy: atKey(['config'], () => translateProxy(config, stored.proxy ?? {})) });
+    return patchSpec(spec, { proxy: withKeyErrorPath(['config'], () => translateProxy(config, stored.proxy ?? {})) });
   },
 };
 
@@ -32,7 +32,7 @@ export const clusterForm: LxdForm<ClusterSpec> = {
  * Whether the key is one that LXD prints with the cluster's config, has no field in the Cluster, and is unchanged. Throws if
  * such a key has changed.
  */
-function isUnchanged(key: string, value: string, { addresses = [] }: Site): boolean {
+function isUnchanged(key: string, value: string, { addresses = [] }: TranslationContext): boolean {
   if (key === 'core.trust_password') {
     // LXD prints "true" in place of the password.
     if (value === 'true') return true;
@@ -47,7 +47,7 @@ function isUnchanged(key: string, value: string, { addresses = [] }: Site): bool
 }
 
 /** Credentials are in a Secret, which an edit of the Cluster does not write. */
-function translateProxy(config: Values, stored: ClusterProxy): object {
+function translateProxy(config: LxdConfigMap, stored: ClusterProxy): object {
   const { proxy = {}, secret } =
     translateProxyKeys(new Map([...proxyKeys.keys()].map((key) => [key, config[key]]))) ?? {};
   const urls = [proxy.http, proxy.https].filter((url) => typeof url === 'string');
@@ -78,14 +78,14 @@ export const memberForm: LxdForm<MemberSpec> = {
     return patchSpec(translateCommon(memberRules, body, stored, site), {
       roles: roles.length === 0 ? undefined : roles,
       failureDomain: body.failure_domain,
-      groups: body.groups?.map((name) => fitName('group', name, site.note)) ?? stored.groups,
+      groups: body.groups?.map((name) => sanitizeName('group', name, site.note)) ?? stored.groups,
     });
   },
 };
 
 export const groupForm: LxdForm<ClusterGroupSpec> = {
   fields: ['config', 'description', 'members'],
-  readOnly: commonReadOnly,
+  readOnly: commonReadOnlyFields,
   translate(body, stored, site) {
     const { groupMembers = [] } = site;
     if (String((body.members ?? groupMembers).toSorted()) !== String(groupMembers.toSorted()))
@@ -101,7 +101,7 @@ export const linkRules: ConfigRules = { owner: 'a link', keys: {}, free };
 
 export const linkForm: LxdForm<ClusterLinkSpec> = {
   fields: ['config', 'description', 'type'],
-  readOnly: commonReadOnly,
+  readOnly: commonReadOnlyFields,
   translate: ({ type, ...body }, stored, site) =>
     patchSpec(translateCommon(linkRules, body, stored, site), type === undefined ? {} : { type }),
 };
@@ -121,7 +121,7 @@ export const replicatorRules: ConfigRules = {
 
 export const replicatorForm: LxdForm<ReplicatorSpec> = {
   fields: ['config', 'description'],
-  readOnly: [...commonReadOnly, 'last_run_at', 'last_run_status'],
+  readOnly: [...commonReadOnlyFields, 'last_run_at', 'last_run_status'],
   rules: replicatorRules,
   translate: (body, stored, site) => translateCommon(replicatorRules, body, stored, site),
 };

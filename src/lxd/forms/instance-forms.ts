@@ -2,16 +2,16 @@ import type { InstanceDevice, InstanceSpec } from '../../api/generated/instance.
 import type { ProfileSpec } from '../../api/generated/profile.ts';
 import { describeParentNetwork } from '../describe-parent-network.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
-import { atKey, KeyError, type KeyPath } from '../key-error.ts';
-import type { Values } from '../lxd-objects.ts';
+import { withKeyErrorPath, KeyError, type KeyPath } from '../key-error.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import { patchSpec, type ConfigRules } from '../translate-config.ts';
-import { describeLeftOut, isOwnDrive, readDevice } from '../translate-devices.ts';
-import { commonReadOnly, translateCommon, type LxdBody, type LxdForm, type Site } from './lxd-form.ts';
-import { createNaming, findManagedParent, fitName } from './site-naming.ts';
+import { describeOmittedKeys, isLxdGeneratedDrive, readDevice } from '../translate-devices.ts';
+import { commonReadOnlyFields, translateCommon, type LxdBody, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import { createNameMapper, findManagedParent, sanitizeName } from './site-naming.ts';
 
 export const profileForm: LxdForm<ProfileSpec> = {
   fields: ['config', 'description', 'devices'],
-  readOnly: commonReadOnly,
+  readOnly: commonReadOnlyFields,
   rules: profileRules,
   translate: (body, stored, site) => translateLayer(profileRules, body, stored, site),
 };
@@ -19,14 +19,14 @@ export const profileForm: LxdForm<ProfileSpec> = {
 export const instanceForm: LxdForm<InstanceSpec> = {
   fields: ['architecture', 'config', 'description', 'devices', 'ephemeral', 'profiles', 'type'],
   readOnly: [
-    ...commonReadOnly,
+    ...commonReadOnlyFields,
     ...['created_at', 'expanded_config', 'expanded_devices', 'last_used_at', 'location'],
     ...['stateful', 'status', 'status_code'],
   ],
   rules: instanceRules,
   translate(body, stored, site) {
     const { architecture, ephemeral, type } = body;
-    const profiles = body.profiles?.map((name) => fitName('profile', name, site.note));
+    const profiles = body.profiles?.map((name) => sanitizeName('profile', name, site.note));
     for (const name of profiles ?? [])
       if (site.profiles?.includes(name) === false && stored.profiles?.includes(name) !== true)
         reportMissing(site, ['profiles'], `the profile "${name}" does not exist`);
@@ -54,13 +54,13 @@ function translateLayer<Spec extends ProfileSpec>(
   rules: ConfigRules,
   body: LxdBody,
   stored: Spec,
-  site: Site,
+  site: TranslationContext,
 ): Spec {
   const { devices: before = {}, ...spec } = translateCommon(rules, body, stored, site);
   const devices = Object.entries(body.devices ?? {}).flatMap(([name, given]) => {
-    if (!isOwnDrive(given))
+    if (!isLxdGeneratedDrive(given))
       return [
-        [name, atKey(['devices', name], () => translateSiteDevice(name, given, site, before[name]))] as const,
+        [name, withKeyErrorPath(['devices', name], () => translateAndCheckDevice(name, given, site, before[name]))] as const,
       ];
     site.note(`device ${name} is left out: every VM gets its agent and its cloud-init data without a device`);
     return [];
@@ -69,26 +69,26 @@ function translateLayer<Spec extends ProfileSpec>(
 }
 
 /** Translates a whole device, and reports a network or pool that it newly refers to and that does not exist. */
-export function translateSiteDevice(
+export function translateAndCheckDevice(
   name: string,
-  given: Values,
-  site: Site,
+  given: LxdConfigMap,
+  site: TranslationContext,
   before?: InstanceDevice,
 ): InstanceDevice {
   const { nictype: _nictype, parent: _parent, ...rest } = given;
   const network = given['network'] === undefined ? findManagedParent(given, site) : undefined;
   const device = readDevice(
     network === undefined ? given : { ...rest, network },
-    createNaming(site),
+    createNameMapper(site),
     `device ${name}`,
   );
-  for (const text of describeLeftOut(given)) site.note(`device ${name}: ${text}`);
+  for (const text of describeOmittedKeys(given)) site.note(`device ${name}: ${text}`);
   if (device.nic?.network !== before?.nic?.network) checkNetwork(name, device.nic?.network, given, site);
   if (device.disk?.pool !== before?.disk?.pool) checkPool(name, device.disk?.pool, site);
   return device;
 }
 
-function checkNetwork(name: string, lan: string | undefined, given: Values, site: Site): void {
+function checkNetwork(name: string, lan: string | undefined, given: LxdConfigMap, site: TranslationContext): void {
   if (lan !== undefined && site.networks?.has(lan) === false)
     reportMissing(
       site,
@@ -97,7 +97,7 @@ function checkNetwork(name: string, lan: string | undefined, given: Values, site
     );
 }
 
-function checkPool(name: string, pool: string | undefined, site: Site): void {
+function checkPool(name: string, pool: string | undefined, site: TranslationContext): void {
   if (pool !== undefined && site.pools?.includes(pool) === false)
     reportMissing(
       site,
@@ -106,7 +106,7 @@ function checkPool(name: string, pool: string | undefined, site: Site): void {
     );
 }
 
-function suggestNetwork(name: string, nic: Values, { networks }: Site): string {
+function suggestNetwork(name: string, nic: LxdConfigMap, { networks }: TranslationContext): string {
   const others = `use one of ${[...(networks?.keys() ?? [])].join(', ')}`;
   if (nic['nictype'] === undefined) return `create it, or ${others}`;
   const { type, parent, vlan } = describeParentNetwork(nic, '', 'the NIC');
@@ -116,7 +116,7 @@ function suggestNetwork(name: string, nic: Values, { networks }: Site): string {
   return `create it with "muster network create ${name} --type ${type}${settings.join('')}", or ${others}`;
 }
 
-function reportMissing({ isInUse, note }: Site, path: KeyPath, problem: string): void {
+function reportMissing({ isInUse, note }: TranslationContext, path: KeyPath, problem: string): void {
   if (isInUse === true) throw new KeyError(path, problem);
   note(problem);
 }

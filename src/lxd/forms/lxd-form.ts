@@ -1,23 +1,23 @@
 import type { Network } from '../../api/generated/network.ts';
-import type { Fields } from '../../documents/fields.ts';
-import { atKey, type KeyPath } from '../key-error.ts';
+import type { MapFieldReader } from '../../documents/fields.ts';
+import { withKeyErrorPath, type KeyPath } from '../key-error.ts';
 import { findRule } from '../key-tables.ts';
-import type { LxdDevices, Values } from '../lxd-objects.ts';
+import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { patchSpec, replaceConfig, type ConfigRules } from '../translate-config.ts';
 
 /** The writable fields of LXD's objects. Each kind has some of them. */
 export interface LxdBody {
   readonly architecture?: string | undefined;
-  readonly config?: Values | undefined;
+  readonly config?: LxdConfigMap | undefined;
   readonly content_type?: string | undefined;
   readonly description?: string | undefined;
   readonly devices?: LxdDevices | undefined;
   readonly driver?: string | undefined;
-  readonly egress?: readonly Values[] | undefined;
+  readonly egress?: readonly LxdConfigMap[] | undefined;
   readonly ephemeral?: boolean | undefined;
   readonly failure_domain?: string | undefined;
   readonly groups?: readonly string[] | undefined;
-  readonly ingress?: readonly Values[] | undefined;
+  readonly ingress?: readonly LxdConfigMap[] | undefined;
   readonly members?: readonly string[] | undefined;
   readonly addresses?: readonly string[] | undefined;
   readonly pool?: string | undefined;
@@ -27,7 +27,7 @@ export interface LxdBody {
 }
 
 /** The facts about the cluster that a translation needs. A list is undefined if the user may not read it. */
-export interface Site {
+export interface TranslationContext {
   readonly networks?: ReadonlyMap<string, Network['spec']> | undefined;
   readonly pools?: readonly string[] | undefined;
   readonly profiles?: readonly string[] | undefined;
@@ -50,20 +50,20 @@ export interface LxdForm<Spec> {
   readonly readOnly: readonly string[];
   readonly rules?: ConfigRules;
   /** Replaces what LXD can express, like LXD's PUT, and keeps the rest of `stored`. Throws a `KeyError`. */
-  readonly translate: (body: LxdBody, stored: Spec, site: Site) => Spec;
+  readonly translate: (body: LxdBody, stored: Spec, site: TranslationContext) => Spec;
 }
 
-export const commonReadOnly = ['name', 'project', 'used_by'];
+export const commonReadOnlyFields = ['name', 'project', 'used_by'];
 
 /** Reads LXD's fields from a map. Throws for a key that is not in the form, unless the caller has already read it. */
-export function readBody(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>): LxdBody {
+export function readBody(fields: MapFieldReader, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>): LxdBody {
   for (const name of form.readOnly) fields.node(name);
   const given = form.fields.filter((name) => fields.has(name));
   fields.finish();
   return Object.fromEntries(given.map((name) => [name, readField(fields, name)]));
 }
 
-function readField(fields: Fields, name: keyof LxdBody): unknown {
+function readField(fields: MapFieldReader, name: keyof LxdBody): unknown {
   if (name === 'config') return fields.textMap(name);
   if (name === 'ephemeral') return fields.flag(name);
   if (['addresses', 'groups', 'members', 'profiles', 'roles'].includes(name)) return fields.textList(name);
@@ -81,13 +81,13 @@ export function translateCommon<Spec extends object>(
   rules: ConfigRules,
   { config = {}, description }: LxdBody,
   stored: Spec,
-  { note }: Site,
+  { note }: TranslationContext,
 ): Spec {
-  return atKey(['config'], () => replaceConfig(rules, patchSpec(stored, { description }), config, note));
+  return withKeyErrorPath(['config'], () => replaceConfig(rules, patchSpec(stored, { description }), config, note));
 }
 
 /** Returns the key of `body` that a field such as `spec.resources.memory` came from, for a refusal by the API. */
-export function findOrigin({ rules }: Pick<LxdForm<never>, 'rules'>, body: LxdBody, field: string): KeyPath {
+export function findLxdKeyOfField({ rules }: Pick<LxdForm<never>, 'rules'>, body: LxdBody, field: string): KeyPath {
   const isWithin = (path: readonly string[] | undefined): boolean =>
     path !== undefined && `${field.replaceAll('[', '.')}.`.startsWith(`spec.${path.join('.')}.`);
   const device = Object.keys(body.devices ?? {}).find((name) => isWithin(['devices', name]));

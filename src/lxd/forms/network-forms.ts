@@ -2,20 +2,20 @@ import type { NetworkACLIngressRule, NetworkACLSpec } from '../../api/generated/
 import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Direction } from '../../api/policy/compiled-policy.ts';
-import { readAclRule, withoutEmpty } from '../acl-rule.ts';
-import { atKey, KeyError } from '../key-error.ts';
+import { readAclRule, withoutEmptyFields } from '../acl-rule.ts';
+import { withKeyErrorPath, KeyError } from '../key-error.ts';
 import { findRule } from '../key-tables.ts';
-import type { Values } from '../lxd-objects.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import { userKeyRules, networkRules, withSettings } from '../network-settings.ts';
 import { patchSpec } from '../translate-config.ts';
-import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
-import { fitName } from './site-naming.ts';
+import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import { sanitizeName } from './site-naming.ts';
 
 type Spec = Network['spec'];
 
 export const networkForm: LxdForm<Spec> = {
   fields: ['config', 'description', 'type'],
-  readOnly: [...commonReadOnly, 'locations', 'managed', 'status'],
+  readOnly: [...commonReadOnlyFields, 'locations', 'managed', 'status'],
   rules: networkRules,
   translate({ config = {}, description, type }, stored, site) {
     const entries = Object.entries({
@@ -27,13 +27,13 @@ export const networkForm: LxdForm<Spec> = {
     const spec = translateCommon(networkRules, { config: shared, description }, stored, site);
     // Without a member, this sets the default `parent`, and refuses the other member-specific keys.
     const given = new Map(own.filter(([, value]) => value !== ''));
-    const whole = given.size === 0 ? spec : atKey(['config'], () => withSettings(spec, given, site.member));
+    const whole = given.size === 0 ? spec : withKeyErrorPath(['config'], () => withSettings(spec, given, site.member));
     return patchSpec(whole, { type: type ?? stored.type });
   },
 };
 
 /** Returns LXD's defaults for absent keys, where Muster's would differ. */
-function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
+function listLxdDefaults(config: LxdConfigMap, stored: Spec, { note }: TranslationContext): LxdConfigMap {
   const { mode = 'standard' } = stored.bridge ?? {};
   const withoutNat = ['ipv4', 'ipv6'].filter(
     (family) =>
@@ -50,16 +50,16 @@ function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
   };
 }
 
-function withFittingNames(config: Values, { note }: Site): Values {
+function withFittingNames(config: LxdConfigMap, { note }: TranslationContext): LxdConfigMap {
   const { network = '', 'security.acls': acls = '' } = config;
   return {
     ...config,
-    ...(network !== '' && { network: fitName('network', network, note) }),
+    ...(network !== '' && { network: sanitizeName('network', network, note) }),
     ...(acls !== '' && {
       'security.acls': acls
         .split(',')
         .map((entry) =>
-          entry.trim().replace(/(?<=^default\/).+|^(?!default\/).*/, (name) => fitName('acl', name, note)),
+          entry.trim().replace(/(?<=^default\/).+|^(?!default\/).*/, (name) => sanitizeName('acl', name, note)),
         )
         .join(','),
     }),
@@ -73,7 +73,7 @@ const noKeys = {
 
 export const aclForm: LxdForm<NetworkACLSpec> = {
   fields: ['config', 'description', 'egress', 'ingress'],
-  readOnly: commonReadOnly,
+  readOnly: commonReadOnlyFields,
   rules: userKeyRules,
   translate: (body, stored, site) =>
     patchSpec(translateCommon(userKeyRules, body, stored, site), {
@@ -87,14 +87,14 @@ const actionOrder = ['Drop', 'Reject', 'Allow'];
 
 export function translateRules(
   direction: Direction,
-  given: readonly Values[],
+  given: readonly LxdConfigMap[],
 ): NetworkACLIngressRule[] | undefined {
   const rules = given.map((rule, index) => {
-    const values = new Map(Object.entries(withoutEmpty(rule)));
+    const values = new Map(Object.entries(withoutEmptyFields(rule)));
     const port = ['destination_port', 'source_port'].find((key) => values.has(key));
     if (!values.has('protocol') && port !== undefined)
       throw new KeyError([direction, String(index)], `${port} needs a protocol`);
-    return atKey([direction, String(index)], () => readAclRule(direction, values));
+    return withKeyErrorPath([direction, String(index)], () => readAclRule(direction, values));
   });
   if (rules.length === 0) return undefined;
   return rules.toSorted((a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action));
@@ -102,7 +102,7 @@ export function translateRules(
 
 export const addressSetForm: LxdForm<NetworkAddressSet['spec']> = {
   fields: ['addresses', 'config', 'description'],
-  readOnly: commonReadOnly,
+  readOnly: commonReadOnlyFields,
   translate: (body, stored, site) =>
     patchSpec(translateCommon(noKeys, body, stored, site), { addresses: body.addresses }),
 };

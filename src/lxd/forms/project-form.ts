@@ -1,17 +1,17 @@
 import { KeyError } from '../key-error.ts';
 import { flag } from '../key-tables.ts';
-import { describe } from '../translate-config.ts';
-import { commonReadOnly, type LxdForm, type Site } from './lxd-form.ts';
+import { pickDescription } from '../translate-config.ts';
+import { commonReadOnlyFields, type LxdForm, type TranslationContext } from './lxd-form.ts';
 
 /** A Namespace has no useful spec, so the result is its annotations. */
 export const projectForm: LxdForm<Readonly<Record<string, string>>> = {
   fields: ['config', 'description'],
-  readOnly: [...commonReadOnly, 'replica_mode'],
+  readOnly: [...commonReadOnlyFields, 'replica_mode'],
   translate({ config = {}, description }, stored, site) {
     const given = Object.entries(config).filter(([, value]) => value !== '');
     for (const [key, value] of given) if (!key.startsWith('user.')) checkSetting(key, value, site);
     const notes = [
-      ...Object.entries(describe({ description })),
+      ...Object.entries(pickDescription({ description })),
       ...given.filter(([key]) => key.startsWith('user.')),
     ];
     return {
@@ -22,7 +22,7 @@ export const projectForm: LxdForm<Readonly<Record<string, string>>> = {
 };
 
 /** Accepts only settings that match the fixed behavior of every namespace. Throws a `KeyError` for others. */
-function checkSetting(key: string, value: string, { note }: Site): void {
+function checkSetting(key: string, value: string, { note }: TranslationContext): void {
   const isOn = flag().read(value);
   const refuse = (remedy: string): never => {
     throw new KeyError(['config', key], `the key "${key}" is not supported ${remedy}`);

@@ -1,10 +1,10 @@
 import { asObject, type JsonObject } from '../../base/json-object.ts';
-import { DocumentError, formatDiagnostic, type Place } from '../../documents/document-error.ts';
-import { Fields } from '../../documents/fields.ts';
+import { DocumentError, formatDiagnostic, type SourceLocation } from '../../documents/document-error.ts';
+import { MapFieldReader } from '../../documents/fields.ts';
 import { childOf, textOf, type MappingNode, type YamlNode } from '../../documents/node.ts';
 import { toJson, type Schema } from '../../documents/to-json.ts';
-import { findPlace, inDocument } from '../key-error.ts';
-import { findOrigin, readBody, type LxdForm, type Site } from './lxd-form.ts';
+import { findKeyLocation, withKeyErrorLocation } from '../key-error.ts';
+import { findLxdKeyOfField, readBody, type LxdForm, type TranslationContext } from './lxd-form.ts';
 
 export interface DocumentKind<Spec> {
   readonly apiVersion: string;
@@ -19,7 +19,7 @@ export interface ReadDocument<Spec> {
   /** Set if the document is a whole object. */
   readonly metadata?: JsonObject;
   /** Returns where the document sets a field such as `spec.resources.memory`. */
-  readonly locate: (field: string) => Place;
+  readonly locate: (field: string) => SourceLocation;
 }
 
 /**
@@ -33,7 +33,7 @@ export function readDocument<Spec extends object>(
     stored,
     site,
     whenBoth,
-  }: { readonly stored: Spec; readonly site: Site; readonly whenBoth: 'lxd' | 'spec' },
+  }: { readonly stored: Spec; readonly site: TranslationContext; readonly whenBoth: 'lxd' | 'spec' },
 ): ReadDocument<Spec> {
   const node = unwrapList(document);
   if (node.kind !== 'mapping')
@@ -47,13 +47,13 @@ export function readDocument<Spec extends object>(
     lead === 0 && [...node.entries.keys()].every((key) => form?.fields.some((one) => one === key));
   if (form === undefined || !(lead > 0 || (isBoth && whenBoth === 'lxd'))) {
     const spec = readStrictly(node, specSchema, site) as Spec; // the API validates the spec
-    return { spec, locate: (field) => findPlace(node, splitField(field).slice(1)) };
+    return { spec, locate: (field) => findKeyLocation(node, splitField(field).slice(1)) };
   }
-  const body = readBody(new Fields(node), form);
-  const spec = inDocument(node, () => form.translate(body, stored, site));
+  const body = readBody(new MapFieldReader(node), form);
+  const spec = withKeyErrorLocation(node, () => form.translate(body, stored, site));
   const kept = Object.keys(stored).filter((field) => field in spec && !node.entries.has(field));
   if (isBoth && kept.length > 0) site.note(`the input is read as LXD's form, which keeps ${kept.join(', ')}`);
-  return { spec, locate: (field) => findPlace(node, findOrigin(form, body, field)) };
+  return { spec, locate: (field) => findKeyLocation(node, findLxdKeyOfField(form, body, field)) };
 }
 
 function unwrapList(node: YamlNode): YamlNode {
@@ -64,8 +64,8 @@ function unwrapList(node: YamlNode): YamlNode {
   throw new DocumentError(items, `expected one object, but the list has ${items.items.length}`);
 }
 
-function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: Site): ReadDocument<Spec> {
-  const fields = new Fields(node);
+function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: TranslationContext): ReadDocument<Spec> {
+  const fields = new MapFieldReader(node);
   for (const key of ['kind', 'apiVersion'] as const)
     if (fields.has(key) && fields.text(key) !== expected[key])
       throw fields.problem(key, `must be ${expected[key]}, not "${fields.text(key) ?? ''}"`);
@@ -76,11 +76,11 @@ function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: 
   return {
     spec: spec as Spec,
     metadata: asObject(metadata),
-    locate: (field) => findPlace(node, splitField(field)),
+    locate: (field) => findKeyLocation(node, splitField(field)),
   }; // the API validates the spec
 }
 
-function readStrictly(node: MappingNode, schema: Schema, { note }: Site): JsonObject {
+function readStrictly(node: MappingNode, schema: Schema, { note }: TranslationContext): JsonObject {
   const { value, unknownKeys, warnings } = toJson(node, schema);
   const [unknown] = unknownKeys;
   if (unknown !== undefined) throw new DocumentError(unknown, unknown.problem);

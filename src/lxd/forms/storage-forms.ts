@@ -1,13 +1,13 @@
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { driverHas } from '../../api/storage/driver-capabilities.ts';
-import { atKey, KeyError } from '../key-error.ts';
-import type { Values } from '../lxd-objects.ts';
+import { withKeyErrorPath, KeyError } from '../key-error.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import { readPoolSettings } from '../pool-settings.ts';
 import { patchSpec } from '../translate-config.ts';
 import { volumeRules } from '../volume-settings.ts';
-import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
-import { fitName } from './site-naming.ts';
+import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import { sanitizeName } from './site-naming.ts';
 
 /** For each shared driver: the setting that LXD's `source` is an alias for. */
 const sharedSources: ReadonlyMap<string, string> = new Map([
@@ -22,7 +22,7 @@ const defaultSource =
 /** Most settings of a pool are fixed when it is created, so an absent key keeps its value. */
 export const poolForm: LxdForm<StoragePoolSpec> = {
   fields: ['config', 'description', 'driver'],
-  readOnly: [...commonReadOnly, 'locations', 'status'],
+  readOnly: [...commonReadOnlyFields, 'locations', 'status'],
   translate({ config = {}, description, driver: given }, stored, site) {
     const driver = given ?? stored.driver;
     const { source, settings } = splitSource(driver, config, site);
@@ -31,7 +31,7 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
       key.startsWith('user.') ? 'user' : 'own',
     );
     const patches = own.map(([key, value]) =>
-      atKey(['config', key], () => readPoolSettings({ [key]: value })),
+      withKeyErrorPath(['config', key], () => readPoolSettings({ [key]: value })),
     );
     const cleared = patchSpec(stored, {
       driver,
@@ -58,9 +58,9 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
 /** Separates the member's own source from the settings, and adds those that the source implies. */
 function splitSource(
   driver: string,
-  config: Values,
-  { note }: Site,
-): { readonly source?: string; readonly settings: Values } {
+  config: LxdConfigMap,
+  { note }: TranslationContext,
+): { readonly source?: string; readonly settings: LxdConfigMap } {
   const { source = '', ...rest } = config;
   const isDefault = defaultSource.test(source);
   // These keys are LXD's own bookkeeping, not settings: a copy of the source, or a name that LXD generated.
@@ -81,13 +81,13 @@ function splitSource(
 
 export const volumeForm: LxdForm<StorageVolume['spec']> = {
   fields: ['config', 'content_type', 'description', 'pool', 'type'],
-  readOnly: [...commonReadOnly, 'created_at', 'location'],
+  readOnly: [...commonReadOnlyFields, 'created_at', 'location'],
   rules: volumeRules,
   translate(body, stored, site) {
     const { type = 'custom', pool, content_type: contentType } = body;
     if (type !== 'custom') throw new KeyError(['type'], `type must be custom, not "${type}"`);
     return patchSpec(translateCommon(volumeRules, body, stored, site), {
-      ...(pool !== undefined && { pool: fitName('pool', pool, site.note) }),
+      ...(pool !== undefined && { pool: sanitizeName('pool', pool, site.note) }),
       ...(contentType !== undefined &&
         contentType !== (stored.contentType ?? 'filesystem') && { contentType }),
     });

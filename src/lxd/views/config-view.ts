@@ -1,15 +1,15 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
-import { findRule, isOlderKey } from '../key-tables.ts';
-import type { Values } from '../lxd-objects.ts';
+import { findRule, isLegacyKey } from '../key-tables.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import {
   isRedundantSetting,
-  isState,
+  isInternalStateKey,
   patchConfig,
   patchSpec,
   type ConfigRules,
 } from '../translate-config.ts';
-import { guardOf, readSpellings, withSpellings } from './spellings.ts';
+import { shortHashOfField, readVerbatimValues, withVerbatimValues } from './spellings.ts';
 
 type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
 
@@ -17,11 +17,11 @@ type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object |
 const ownFields = ['description', 'ephemeral'];
 
 /** Returns the object's `config` as LXD shows it: each value as it was written, while its field has not changed since. */
-export function showConfig(rules: ConfigRules, object: Specified): Values {
+export function showConfig(rules: ConfigRules, object: Specified): LxdConfigMap {
   const config = formatFields(rules, object.spec);
-  for (const [key, [guard, written]] of readSpellings(object, 'config')) {
+  for (const [key, [guard, written]] of readVerbatimValues(object, 'config')) {
     const fields = readFields(rules, object.spec, key);
-    if (guard !== guardOf(fields)) continue;
+    if (guard !== shortHashOfField(fields)) continue;
     const text = written === true ? fields[0] : written;
     if (typeof text === 'string') config.set(key, text);
     else config.delete(key);
@@ -30,9 +30,9 @@ export function showConfig(rules: ConfigRules, object: Specified): Values {
 }
 
 /** Like LXD's PUT, but changes only the fields of keys that differ from `showConfig`. Throws a `KeyError`. */
-export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, config: Values): T {
+export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, config: LxdConfigMap): T {
   const shown = showConfig(rules, object);
-  const given = Object.entries(config).filter(([key, text]) => text !== '' && !isState(key));
+  const given = Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key));
   const wanted = new Map(given);
   const changed = [...new Set([...Object.keys(shown), ...wanted.keys()])].filter(
     (key) => shown[key] !== wanted.get(key),
@@ -53,16 +53,16 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
     (one) =>
       touched.has(String(findRule(rules.keys, one[0])?.path ?? one[0])) && !isRedundantSetting(rules, one),
   );
-  return rememberConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
+  return annotateVerbatimConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
 }
 
 /**
  * Records in an annotation how `config` was written, so that `showConfig` returns exactly that for the current spec. A field
  * that `config` lacks, such as a default, is hidden.
  */
-export function rememberConfig<T extends Specified>(rules: ConfigRules, object: T, config: Values): T {
+export function annotateVerbatimConfig<T extends Specified>(rules: ConfigRules, object: T, config: LxdConfigMap): T {
   const plain = formatFields(rules, object.spec);
-  const wanted = new Map(Object.entries(config).filter(([key, text]) => text !== '' && !isState(key)));
+  const wanted = new Map(Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key)));
   const differing = [...new Set([...plain.keys(), ...wanted.keys()])].filter(
     (key) => plain.get(key) !== wanted.get(key),
   );
@@ -70,9 +70,9 @@ export function rememberConfig<T extends Specified>(rules: ConfigRules, object: 
     const fields = readFields(rules, object.spec, key);
     const text = wanted.get(key) ?? null;
     // Store `true` instead of a text that equals the field's value, which may be long.
-    return [key, [guardOf(fields), text === fields[0] ? true : text]] as const;
+    return [key, [shortHashOfField(fields), text === fields[0] ? true : text]] as const;
   });
-  return withSpellings(object, 'config', new Map(spellings));
+  return withVerbatimValues(object, 'config', new Map(spellings));
 }
 
 function readFields({ keys }: ConfigRules, spec: object | undefined, key: string): readonly unknown[] {
@@ -87,7 +87,7 @@ function formatFields({ keys }: ConfigRules, spec: object | undefined): Map<stri
   );
   for (const [key, { path, or, format = formatValue }] of Object.entries(keys)) {
     const value = valueAt(spec, path) ?? (or && valueAt(spec, or.path));
-    if (value === undefined || isOlderKey(key) || ownFields.includes(key)) continue;
+    if (value === undefined || isLegacyKey(key) || ownFields.includes(key)) continue;
     if (!key.endsWith('.*')) config.set(key, format(value));
     else
       for (const [name, one] of Object.entries(asObject(value)))

@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { isJsonObject } from '../../base/json-object.ts';
-import { translateSiteDevice } from '../forms/instance-forms.ts';
-import type { Site } from '../forms/lxd-form.ts';
-import { atKey, KeyError } from '../key-error.ts';
-import type { LxdDevices, Values } from '../lxd-objects.ts';
+import { translateAndCheckDevice } from '../forms/instance-forms.ts';
+import type { TranslationContext } from '../forms/lxd-form.ts';
+import { withKeyErrorPath, KeyError } from '../key-error.ts';
+import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { formatDevice, keepMusterFields } from '../translate-device.ts';
-import { isOwnDrive } from '../translate-devices.ts';
-import { guardOf, readSpellings, withSpellings } from './spellings.ts';
+import { isLxdGeneratedDrive } from '../translate-devices.ts';
+import { shortHashOfField, readVerbatimValues, withVerbatimValues } from './spellings.ts';
 
 type Layer = Pick<Profile, 'metadata'> & { readonly spec: Pick<Profile['spec'], 'devices'> };
 
@@ -19,8 +19,8 @@ export type FindPool = (volume: string) => string | undefined;
 export function showDevices(object: Layer, findPool: FindPool): LxdDevices {
   const devices = new Map(Object.entries(object.spec.devices ?? {}));
   const shown = new Map([...devices].map(([name, device]) => [name, formatDevice(device, findPool)]));
-  for (const [name, [guard, written]] of readSpellings(object, 'devices'))
-    if (guard === guardOf(devices.get(name)) && isValues(written)) shown.set(name, written);
+  for (const [name, [guard, written]] of readVerbatimValues(object, 'devices'))
+    if (guard === shortHashOfField(devices.get(name)) && isValues(written)) shown.set(name, written);
   return Object.fromEntries(shown);
 }
 
@@ -29,40 +29,40 @@ export function writeDevices<T extends Layer>(
   object: T,
   given: LxdDevices,
   findPool: FindPool,
-  site: Site,
-  resolve: (values: Values) => Values = (values) => values,
+  site: TranslationContext,
+  resolve: (values: LxdConfigMap) => LxdConfigMap = (values) => values,
 ): T {
   const shown = showDevices(object, findPool);
   const stored = new Map(Object.entries(object.spec.devices ?? {}));
   if (isDeepStrictEqual(shown, given)) return object;
   const devices = new Map<string, InstanceDevice>();
-  const spellings = new Map<string, readonly [string, Values]>();
+  const spellings = new Map<string, readonly [string, LxdConfigMap]>();
   for (const [name, values] of Object.entries(given)) {
     const before = stored.get(name);
     const device = isDeepStrictEqual(values, shown[name])
       ? before
-      : atKey(['devices', name], () => translate(name, resolve(values), site, before));
+      : withKeyErrorPath(['devices', name], () => translate(name, resolve(values), site, before));
     if (device !== undefined) devices.set(name, device);
     if (device === undefined || !isDeepStrictEqual(formatDevice(device, findPool), values))
-      spellings.set(name, [guardOf(device), values]);
+      spellings.set(name, [shortHashOfField(device), values]);
   }
   const spec = { ...object.spec, devices: devices.size === 0 ? undefined : Object.fromEntries(devices) };
-  return withSpellings({ ...object, spec }, 'devices', spellings);
+  return withVerbatimValues({ ...object, spec }, 'devices', spellings);
 }
 
 /** Returns undefined for the drives that every VM gets without a device. */
 function translate(
   name: string,
-  values: Values,
-  site: Site,
+  values: LxdConfigMap,
+  site: TranslationContext,
   before?: InstanceDevice,
 ): InstanceDevice | undefined {
   if (values['type'] === undefined) throw new KeyError([], `Missing device type for device "${name}"`);
-  return isOwnDrive(values)
+  return isLxdGeneratedDrive(values)
     ? undefined
-    : keepMusterFields(before, translateSiteDevice(name, values, site, before));
+    : keepMusterFields(before, translateAndCheckDevice(name, values, site, before));
 }
 
-function isValues(value: unknown): value is Values {
+function isValues(value: unknown): value is LxdConfigMap {
   return isJsonObject(value) && Object.values(value).every((one) => typeof one === 'string');
 }

@@ -8,26 +8,26 @@ import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../api/storage/snapshot-names.ts';
-import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
+import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
-import type { LxdDevices, Values } from '../lxd-objects.ts';
+import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { showConfig } from './config-view.ts';
 import { showDevices, type FindPool } from './device-view.ts';
 
 /** What instances refer to, by `namespace/name`. */
 export interface ReferencedObjects {
-  readonly profiles: ReadonlyMap<string, Layer>;
+  readonly profiles: ReadonlyMap<string, ConfigAndDevices>;
   readonly images: ReadonlyMap<string, Image>;
   readonly poolsOfVolumes: ReadonlyMap<string, string>;
 }
 
-export interface Layer {
+export interface ConfigAndDevices {
   readonly description: string;
-  readonly config: Values;
+  readonly config: LxdConfigMap;
   readonly devices: LxdDevices;
 }
 
-export interface WritableInstance extends Layer {
+export interface WritableInstance extends ConfigAndDevices {
   readonly architecture: string;
   readonly ephemeral: boolean;
   readonly profiles: readonly string[];
@@ -43,12 +43,12 @@ export interface InstanceView extends WritableInstance {
   readonly location: string;
   readonly created_at: string;
   readonly last_used_at: string;
-  readonly expanded_config: Values;
+  readonly expanded_config: LxdConfigMap;
   readonly expanded_devices: LxdDevices;
 }
 
 /** Go's zero time, which LXD uses for a timestamp that is not set. */
-export const never = '0001-01-01T00:00:00Z';
+export const goZeroTime = '0001-01-01T00:00:00Z';
 const statusCodes = {
   Stopped: 102,
   Running: 103,
@@ -75,13 +75,13 @@ export function findPoolFor(
   return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
 }
 
-export function showProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): Layer {
+export function showProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): ConfigAndDevices {
   const devices = showDevices(profile, findPoolFor(profile, around));
   return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
 }
 
 /** Returns the fields that a PUT can change, which the ETag covers. They include no `volatile.*` or `image.*` keys. */
-export function showWritable(instance: Instance, around: ReferencedObjects): WritableInstance {
+export function showWritableFields(instance: Instance, around: ReferencedObjects): WritableInstance {
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
@@ -95,7 +95,7 @@ export function showWritable(instance: Instance, around: ReferencedObjects): Wri
 
 export function showInstance(instance: Instance, around: ReferencedObjects): InstanceView {
   const { metadata, spec, status } = instance;
-  const own = showWritable(instance, around);
+  const own = showWritableFields(instance, around);
   const layers = [
     ...own.profiles.flatMap((name) => around.profiles.get(keyInNamespaceOf(instance, name)) ?? []),
     own,
@@ -110,11 +110,11 @@ export function showInstance(instance: Instance, around: ReferencedObjects): Ins
     project: metadata.namespace ?? '',
     type: instanceType(spec),
     location: status?.member ?? '',
-    created_at: metadata.creationTimestamp ?? never,
+    created_at: metadata.creationTimestamp ?? goZeroTime,
     last_used_at: status?.startedAt ?? '1970-01-01T00:00:00Z',
     stateful: spec.statefulStop === true && status?.state === 'Stopped',
     config: { ...own.config, ...state },
-    expanded_config: Object.assign({}, ...layers.map(({ config }) => config), state) as Values,
+    expanded_config: Object.assign({}, ...layers.map(({ config }) => config), state) as LxdConfigMap,
     expanded_devices: devices,
   };
 }
@@ -130,7 +130,7 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
 
 /** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
 export function showSnapshot(snapshot: Snapshot, instance: Instance, around: ReferencedObjects) {
-  const then = showInstance(withSettingsOf(instance, snapshot) ?? instance, around);
+  const then = showInstance(withSnapshotSettings(instance, snapshot) ?? instance, around);
   const { architecture, config, devices, ephemeral, profiles, last_used_at } = then;
   return {
     architecture,
@@ -142,8 +142,8 @@ export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Ref
     profiles,
     last_used_at,
     name: shortNameOf(snapshot),
-    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp ?? never,
-    expires_at: snapshot.spec.expiresAt ?? never,
+    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp ?? goZeroTime,
+    expires_at: snapshot.spec.expiresAt ?? goZeroTime,
     stateful: snapshot.spec.stateful === true,
     size: -1,
   };
@@ -168,7 +168,7 @@ function showOwnState(
   { metadata, spec, status }: Instance,
   devices: LxdDevices,
   image: Image | undefined,
-): Values {
+): LxdConfigMap {
   const nics = Object.entries(devices).filter(
     ([, { type, hwaddr }]) => type === 'nic' && hwaddr === undefined,
   );

@@ -2,7 +2,7 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Instance, InstanceStatusAddress } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { deviceId, findDefaultHwaddr } from '../../api/instance/device-names.ts';
-import type { Values } from '../lxd-objects.ts';
+import type { LxdConfigMap } from '../lxd-objects.ts';
 import { showStatus, type InstanceView } from './instance-view.ts';
 
 interface Traffic {
@@ -72,7 +72,7 @@ function showInterfaces(
   const names = new Set([...Object.keys(usage?.interfaces ?? {}), ...addresses.keys()]);
   const shown = [...names].map((name) => {
     const own = addresses.get(name) ?? [];
-    const [device, nic]: readonly [string?, Values?] =
+    const [device, nic]: readonly [string?, LxdConfigMap?] =
       nics.find(([key, one]) => (one['name'] ?? key) === name) ??
       nics.find(([, one]) => one['network'] === own[0]?.network) ??
       [];
@@ -93,7 +93,7 @@ function showInterfaces(
 function describeLink(
   metadata: Instance['metadata'],
   device: string | undefined,
-  nic: Values = {},
+  nic: LxdConfigMap = {},
   networks: ReadonlyMap<string, Network>,
 ): object {
   const network = networks.get(nic['network'] ?? '');

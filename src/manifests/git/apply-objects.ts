@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { withoutOwners } from '../../api/without-owners.ts';
+import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { describeRefusal } from '../describe-refusal.ts';
@@ -9,10 +9,10 @@ import { explainRefusal } from '../explain-keys.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
 import type { FindOwner } from './find-owner.ts';
 import type { PlannedObject } from './plan-commit.ts';
-import { isAsBefore, type ObjectWatches } from './watch-objects.ts';
+import { isUnchangedIgnoringStatus, type ObjectWatches } from './watch-objects.ts';
 
 /** The cached result for an object. It stays valid until the object or its file changes. */
-export interface Finding {
+export interface CachedApplyResult {
   readonly sent: KubernetesObject;
   readonly live: KubernetesObject | undefined;
   /** Set only if the drift was not corrected. */
@@ -25,21 +25,21 @@ export interface ApplyDeps {
   readonly findOwner: FindOwner;
   readonly watches: Pick<ObjectWatches, 'get'>;
   /** The cached results, by object key. */
-  readonly findings: Map<string, Finding>;
+  readonly findings: Map<string, CachedApplyResult>;
 }
 
 /** An object before and after an apply or dry run. */
-export interface Applied {
+export interface ObjectBeforeAndAfter {
   readonly live: KubernetesObject | undefined;
   readonly result: KubernetesObject;
 }
 
-export async function applyPlanned(
+export async function applyPlannedObject(
   { accountApi, findOwner }: ApplyDeps,
   { resource, object }: PlannedObject,
   { isDryRun }: { readonly isDryRun: boolean },
   signal: AbortSignal,
-): Promise<Applied> {
+): Promise<ObjectBeforeAndAfter> {
   const live = await accountApi.get(resource, object.metadata, signal);
   const keeper = await findOwner(live, signal);
   if (keeper !== undefined) throw new Error(`it is managed by ${keeper}: remove it there first`);
@@ -48,15 +48,15 @@ export async function applyPlanned(
 }
 
 /** Returns the cached finding if it is still valid. */
-export function findCachedFinding(
+export function findCachedApplyResult(
   { findings, watches }: ApplyDeps,
   planned: PlannedObject,
-): Finding | undefined {
+): CachedApplyResult | undefined {
   const finding = findings.get(planned.key);
   const holds =
     finding !== undefined &&
     isDeepStrictEqual(finding.sent, planned.object) &&
-    isAsBefore(finding.live, watches.get(planned));
+    isUnchangedIgnoringStatus(finding.live, watches.get(planned));
   return holds ? finding : undefined;
 }
 
@@ -76,7 +76,7 @@ export async function applyObjects(
 ): Promise<readonly Diagnostic[]> {
   const problems: Diagnostic[] = [];
   for (const planned of objects) {
-    const known = findCachedFinding(deps, planned);
+    const known = findCachedApplyResult(deps, planned);
     if (known !== undefined && (manner.isDryRun || known.drift === undefined)) continue;
     try {
       await applyAndNote(deps, planned, manner, signal);
@@ -95,16 +95,16 @@ async function applyAndNote(
   signal: AbortSignal,
 ): Promise<void> {
   const { key, object: sent } = planned;
-  const { live, result } = await applyPlanned(deps, planned, { isDryRun }, signal);
+  const { live, result } = await applyPlannedObject(deps, planned, { isDryRun }, signal);
   if (live?.metadata.deletionTimestamp !== undefined) throw new Error('it is being deleted');
   const drift = findDrift(live, result);
   if (!isDryRun) {
-    deps.findings.set(key, { sent, live: withoutOwners(result) });
+    deps.findings.set(key, { sent, live: withoutManagedFields(result) });
     if (drift !== undefined) found(drift, result);
     return;
   }
   const told = deps.findings.get(key)?.drift;
-  deps.findings.set(key, { sent, live: live && withoutOwners(live), ...(drift && { drift }) });
+  deps.findings.set(key, { sent, live: live && withoutManagedFields(live), ...(drift && { drift }) });
   if (drift !== undefined && !isDeepStrictEqual(drift, told)) found(drift, live ?? sent);
 }
 

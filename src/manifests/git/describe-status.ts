@@ -5,14 +5,14 @@ import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly, summarize } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
-import type { Withheld } from './erasure.ts';
+import type { WithheldErasure } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
-import type { Fetched, Refusal, RepositoryState } from './repository-state.ts';
+import type { LastFetchResult, CommitRejection, RepositoryState } from './repository-state.ts';
 import { describeWithheld } from './withhold-erasures.ts';
 
-export interface Pass {
+export interface SyncPass {
   /** The fetch result for this generation. Absent while the fetch is in progress. */
-  readonly fetched: Fetched | undefined;
+  readonly fetched: LastFetchResult | undefined;
   /** The problems of the stored commit. */
   readonly problems: readonly Diagnostic[];
 }
@@ -33,21 +33,21 @@ const maxWithheld = 10;
  * The `Drifted` condition from a suspension until the first fetch after the resume has ended. A new leader detects the
  * resume from this condition. `Ready` cannot serve for that, because a change of the spec resets it.
  */
-export const uncheckedDrift: ConditionText = {
+export const driftUncheckedCondition: ConditionText = {
   status: 'Unknown',
   reason: 'Suspended',
   message: 'nothing is compared or reverted until the repository is resumed and a fetch has ended',
 };
 
 export function wasSuspended({ status }: GitRepository): boolean {
-  return findCondition(status, 'Drifted')?.reason === uncheckedDrift.reason;
+  return findCondition(status, 'Drifted')?.reason === driftUncheckedCondition.reason;
 }
 
 export function describeFetching({ url }: GitRepository['spec']): ConditionText {
   return { status: 'False', reason: 'Fetching', message: `asking ${url}` };
 }
 
-export function describeStatus(state: RepositoryState, pass: Pass): Report {
+export function describeStatus(state: RepositoryState, pass: SyncPass): Report {
   const { kept, findings, refusal } = state;
   const { fetched, problems } = pass;
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
@@ -73,7 +73,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   };
 }
 
-function describeErasures(withheld: readonly Withheld[]): ConditionText {
+function describeErasures(withheld: readonly WithheldErasure[]): ConditionText {
   const more = withheld.length > maxWithheld ? [`and ${withheld.length - maxWithheld} more`] : [];
   const lines = [...withheld.slice(0, maxWithheld).map(describeWithheld), ...more];
   return { status: 'True', reason: erasureWithheldReason, message: lines.join('\n') };
@@ -88,7 +88,7 @@ function describeDrifted(drift: readonly Drift[]): ConditionText {
 
 function describeReady(
   { repository, kept, refusal, withheld }: RepositoryState,
-  { fetched, problems }: Pass,
+  { fetched, problems }: SyncPass,
 ): ConditionText | undefined {
   const commit = kept?.stored.content.commit;
   if (fetched === undefined) {
@@ -113,7 +113,7 @@ function describeReady(
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
 }
 
-function describeRefusal({ hold, problems }: Refusal, commit: GitCommit, meanwhile: string): ConditionText {
+function describeRefusal({ hold, problems }: CommitRejection, commit: GitCommit, meanwhile: string): ConditionText {
   if (hold === undefined) {
     const message = `${describeCommit(commit)} is refused: ${summarize(problems)}${meanwhile}`;
     return { status: 'False', reason: 'CommitRefused', message, isStalled: true };

@@ -6,16 +6,16 @@ import type { Logger } from '../../base/logger.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
-import { inventoryName, parseInventory, withVanished, writeInventory } from '../inventory.ts';
+import { inventoryName, parseInventory, withRemovedObjects, writeInventory } from '../inventory.ts';
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly } from '../problems-condition.ts';
-import type { Pruning } from '../prune-objects.ts';
+import type { PruneResult } from '../prune-objects.ts';
 import type { ApplyDeps } from './apply-objects.ts';
 import { ErasureGuard } from './erasure-guard.ts';
 import { describeDrift, type Drift } from './find-drift.ts';
-import { pruneRepository } from './list-pruned.ts';
-import { nameSource } from './plan-commit.ts';
-import type { Kept, RepositoryState } from './repository-state.ts';
+import { pruneRepository } from './list-objects-to-prune.ts';
+import { sourceAnnotationPrefixOf } from './plan-commit.ts';
+import type { EnforcedCommit, RepositoryState } from './repository-state.ts';
 import { inventoryIdOf } from './stored-commit.ts';
 import { describeWithheld } from './withhold-erasures.ts';
 
@@ -38,7 +38,7 @@ const maxWarnings = 10;
 export async function enforceCommit(
   deps: EnforceDeps,
   state: RepositoryState,
-  kept: Kept,
+  kept: EnforcedCommit,
   signal: AbortSignal,
 ): Promise<readonly Diagnostic[]> {
   const guard = new ErasureGuard(deps, state, kept);
@@ -54,7 +54,7 @@ export async function enforceCommit(
 async function applyAndPrune(
   deps: GuardedDeps,
   state: RepositoryState,
-  kept: Kept,
+  kept: EnforcedCommit,
   signal: AbortSignal,
 ): Promise<readonly Diagnostic[]> {
   const { guard } = deps;
@@ -82,12 +82,12 @@ async function applyAndPrune(
   const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
   if (deeds !== '') {
     deps.events.record(repository, 'Normal', 'Applied', `${describeCommit(commit)}: ${deeds}`);
-    deps.logger.info({ repository: nameSource(repository), commit: commit.id, deeds }, 'applied a commit');
+    deps.logger.info({ repository: sourceAnnotationPrefixOf(repository), commit: commit.id, deeds }, 'applied a commit');
   }
   return [...problems, ...pruning.problems];
 }
 
-function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: Kept): boolean {
+function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: EnforcedCommit): boolean {
   if (pruning === undefined || pruning.after !== fetched || pruning.problems.length > 0) return true;
   return withheld.values().some(({ action }) => action === 'Delete');
 }
@@ -100,7 +100,7 @@ export function describeCommit({ id, author, subject }: GitCommit): string {
 function reportObject(
   { events }: EnforceDeps,
   { repository: { metadata, spec } }: RepositoryState,
-  { isApplied, stored }: Kept,
+  { isApplied, stored }: EnforcedCommit,
   { drift, about }: { readonly drift: Drift; readonly about: KubernetesObject },
 ): void {
   const keeper = `GitRepository ${metadata.namespace ?? ''}/${metadata.name}`;
@@ -123,11 +123,11 @@ function reportObject(
 async function prune(
   { clusterApi, accountApi, guard }: GuardedDeps,
   { repository }: RepositoryState,
-  { plan, kinds }: Kept,
+  { plan, kinds }: EnforcedCommit,
   signal: AbortSignal,
-): Promise<Pruning> {
+): Promise<PruneResult> {
   const id = inventoryIdOf(repository);
-  const source = nameSource(repository);
+  const source = sourceAnnotationPrefixOf(repository);
   const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
   const pruning = await pruneRepository(
     accountApi,
@@ -144,7 +144,7 @@ async function prune(
     clusterApi,
     { id, directory: source },
     stored,
-    withVanished(plan.inventory, pruning.remaining),
+    withRemovedObjects(plan.inventory, pruning.remaining),
     signal,
   );
   return pruning;

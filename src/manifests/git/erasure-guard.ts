@@ -3,19 +3,19 @@ import { instances } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Plan, PlanChange } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
-import { applyObjects, findCachedFinding, type ApplyDeps, type ApplyMode } from './apply-objects.ts';
-import type { Erasure, Loss, Withheld } from './erasure.ts';
+import { applyObjects, findCachedApplyResult, type ApplyDeps, type ApplyMode } from './apply-objects.ts';
+import type { Erasure, DataLoss, WithheldErasure } from './erasure.ts';
 import { listLines, longestLine, planChanges } from './plan-changes.ts';
 import type { PlannedObject } from './plan-commit.ts';
-import type { Kept, RepositoryState } from './repository-state.ts';
+import type { EnforcedCommit, RepositoryState } from './repository-state.ts';
 import { withholdErasure } from './withhold-erasures.ts';
 
 interface Forecast {
   /** What the changes would erase. */
-  readonly loss: Loss | undefined;
+  readonly loss: DataLoss | undefined;
   /** Set if the plan omits the effects of a rejected change, which may still be accepted once the earlier ones are stored. */
   readonly isIncomplete: boolean;
 }
@@ -26,12 +26,12 @@ interface Forecast {
  */
 export class ErasureGuard {
   /** The writes that this pass has withheld, by object key. */
-  readonly withheld = new Map<string, Withheld>();
+  readonly withheld = new Map<string, WithheldErasure>();
   readonly #deps: ApplyDeps;
   readonly #state: RepositoryState;
-  readonly #kept: Kept;
+  readonly #kept: EnforcedCommit;
 
-  constructor(deps: ApplyDeps, state: RepositoryState, kept: Kept) {
+  constructor(deps: ApplyDeps, state: RepositoryState, kept: EnforcedCommit) {
     this.#deps = deps;
     this.#state = state;
     this.#kept = kept;
@@ -42,7 +42,7 @@ export class ErasureGuard {
     const { objects } = this.#kept.plan;
     if (manner.isDryRun) return applyObjects(this.#deps, objects, manner, signal);
     const due = objects.filter((planned) => {
-      const known = findCachedFinding(this.#deps, planned);
+      const known = findCachedApplyResult(this.#deps, planned);
       return known === undefined || known.drift !== undefined;
     });
     return this.#applyPart(due, manner, signal);
@@ -104,13 +104,13 @@ export class ErasureGuard {
       return { loss: findLoss(plan), isIncomplete: plan.counts.Refused !== undefined };
     } catch (error) {
       if (!isApiError(error, 'BadRequest', 'InternalError', 'Invalid', 'RequestEntityTooLarge')) throw error;
-      const text = briefLine(`its plan cannot be computed: ${describeError(error)}`, longestLine);
+      const text = sanitizeAndTruncateLine(`its plan cannot be computed: ${describeError(error)}`, longestLine);
       return { loss: { text }, isIncomplete: true };
     }
   }
 }
 
-function findLoss(plan: Plan): Loss | undefined {
+function findLoss(plan: Plan): DataLoss | undefined {
   const { Erase: erasures = 0 } = plan.counts;
   if (erasures > 0) {
     const line = listLines(plan).find((one) => one.includes(': erase: ')) ?? 'an object that it may not read';

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 
 /** What a write would erase. */
-export interface Loss {
+export interface DataLoss {
   readonly text: string;
   /**
    * Set if the write deletes an unplaced instance. That has no disk yet but may get one at any moment, so the write is
@@ -16,10 +16,10 @@ export interface Erasure {
   /** The kind, namespace and name of the object to write. */
   readonly object: string;
   readonly live: KubernetesObject | undefined;
-  readonly loss: Loss;
+  readonly loss: DataLoss;
 }
 
-export interface Withheld extends Erasure {
+export interface WithheldErasure extends Erasure {
   /** The number of fetches that had begun when the object was first seen in this state. */
   readonly seenAfterFetch: number;
   readonly cause: 'awaitsFetch' | 'fetchFailed' | 'held' | 'notNewest';

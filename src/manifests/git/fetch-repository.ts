@@ -8,7 +8,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import { isManifest } from '../../documents/is-manifest.ts';
-import type { Fetched, RepositoryState } from './repository-state.ts';
+import type { LastFetchResult, RepositoryState } from './repository-state.ts';
 
 export interface FetchDeps {
   readonly clusterApi: Pick<ClusterReader, 'get'>;
@@ -20,7 +20,7 @@ export async function fetchRepository(
   { clusterApi, git }: FetchDeps,
   { repository, fetched, fetchesBegun, kept }: RepositoryState,
   signal: AbortSignal,
-): Promise<Fetched> {
+): Promise<LastFetchResult> {
   const { spec, metadata } = repository;
   const { url, branch, tag, commit, path, signedBy, secretName } = spec;
   const asked = sha256Hex(JSON.stringify([url, branch, tag, commit, path, signedBy]));

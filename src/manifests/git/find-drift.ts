@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isJsonObject } from '../../base/json-object.ts';
-import { briefLine } from '../../base/plain-line.ts';
-import { requestOf } from '../../runtime/commit.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
+import { desiredStateOf } from '../../runtime/commit.ts';
 import { describeRef, refOf } from '../object-ref.ts';
 
 export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
@@ -18,7 +18,7 @@ const maxNamed = 10;
 export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
   const object = describeRef(refOf(applied));
   if (live === undefined) return { object };
-  const fields = listDifferences(requestOf(live), requestOf(applied), '').take(maxNamed).toArray();
+  const fields = listDifferences(desiredStateOf(live), desiredStateOf(applied), '').take(maxNamed).toArray();
   if (fields.length === 0) return undefined;
   const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
   // The field managers that caused the drift are those that lose fields to the apply.
@@ -26,7 +26,7 @@ export function findDrift(live: KubernetesObject | undefined, applied: Kubernete
   const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, maxNamed);
   return {
     object,
-    fields: fields.map((field) => briefLine(field, 200)),
+    fields: fields.map((field) => sanitizeAndTruncateLine(field, 200)),
     ...(managers.length > 0 && { managers }),
   };
 }

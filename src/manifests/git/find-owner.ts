@@ -2,7 +2,7 @@ import { configMaps } from '../../api/builtin.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
-import { inventoryName, parseInventory, vanishedFile } from '../inventory.ts';
+import { inventoryName, parseInventory, removedObjectsPseudoFile } from '../inventory.ts';
 import { formatRef, refOf } from '../object-ref.ts';
 import { sourceOf } from '../prune-objects.ts';
 import { inventoryIdOf } from './stored-commit.ts';
@@ -40,7 +40,7 @@ export function createOwnerFinder(clusterApi: Pick<ClusterReader, 'get'>, own: s
   };
 }
 
-/** The inverse of `nameSource`. Returns undefined for a directory. */
+/** The inverse of `sourceAnnotationPrefixOf`. Returns undefined for a directory. */
 function parseSource(source: string): { readonly namespace: string; readonly name: string } | undefined {
   const [, namespace, name] = /^git:([a-z0-9-]+):([a-z0-9][a-z0-9.-]*)$/.exec(source) ?? [];
   return namespace === undefined || name === undefined ? undefined : { namespace, name };
@@ -55,6 +55,6 @@ async function readClaims(
   if (!/^[a-z0-9.-]{1,200}$/.test(id)) return new Set();
   const inventory = parseInventory(await clusterApi.get(configMaps, inventoryName(id), signal));
   return new Set(
-    [...inventory].flatMap(([file, refs]) => (file === vanishedFile ? [] : refs.map(formatRef))),
+    [...inventory].flatMap(([file, refs]) => (file === removedObjectsPseudoFile ? [] : refs.map(formatRef))),
   );
 }

@@ -2,11 +2,11 @@ import { customResourceDefinitions } from '../../api/builtin.ts';
 import type { GitContent } from '../../api/cluster/git.ts';
 import { systemClock } from '../../base/clock.ts';
 import { maxJsonValues } from '../../base/json-limits.ts';
-import { createPacer } from '../../base/pacer.ts';
+import { createEventLoopYielder } from '../../base/pacer.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
 import { childOf, textOf, type YamlNode } from '../../documents/node.ts';
-import { prepareEvents } from '../../documents/read-events.ts';
+import { readYamlEventsAsync } from '../../documents/read-yaml-events.ts';
 import type { Definition } from '../kinds.ts';
 import {
   parseManifest,
@@ -35,7 +35,7 @@ export async function parseCommit(
   { isAsKubectl = false } = {},
 ): Promise<ParsedCommit> {
   const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
-  const pace = createPacer(systemClock);
+  const pace = createEventLoopYielder(systemClock);
   const parsed: (ManifestNodes | Diagnostic)[] = [];
   let count = 0;
   for (const manifest of files) {
@@ -106,7 +106,7 @@ async function parsePieces(
     const parsed = parseManifest(
       { ...manifest, text: piece },
       budget,
-      await prepareEvents(piece, file, pace),
+      await readYamlEventsAsync(piece, file, pace),
     );
     if ('problem' in parsed) return parsed;
     const large = parsed.nodes.find((node) => countValues(node) > maxJsonValues);

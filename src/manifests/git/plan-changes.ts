@@ -8,7 +8,7 @@ import {
   type PlanChange,
   type PlanSpec,
 } from '../../api/plan.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { describeRef } from '../object-ref.ts';
 import { gitFieldManager } from './find-drift.ts';
@@ -41,7 +41,7 @@ export function listLines({ objects }: Plan): string[] {
       ({ object, effect }) =>
         `${describeRef(object)}: ${effectLabels[effect.type]}: ${describeEffect(effect)}`,
     )
-    .map((line) => briefLine(line.replace(undoDeadline, ''), longestLine));
+    .map((line) => sanitizeAndTruncateLine(line.replace(undoDeadline, ''), longestLine));
 }
 
 /** Ranks erasures first, so that blocked or unplaceable objects cannot push them out of the truncated list. */

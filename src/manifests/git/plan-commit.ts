@@ -8,7 +8,7 @@ import { isJsonObject } from '../../base/json-object.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { buildDesired } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
-import { listDefined, type Kinds } from '../kinds.ts';
+import { listKindsOfCrd, type KindResolver } from '../kinds.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { planDirectory, type DesiredObject } from '../plan-directory.ts';
 import type { ParsedCommit } from './parse-commit.ts';
@@ -33,16 +33,16 @@ export interface CommitPlan {
 type Named = Pick<GitRepository, 'metadata'>;
 
 /** The source that precedes the file name in its objects' annotation. It stays the same if the repository is recreated. */
-export function nameSource({ metadata: { namespace = '', name } }: Named): string {
+export function sourceAnnotationPrefixOf({ metadata: { namespace = '', name } }: Named): string {
   return `git:${namespace}:${name}`;
 }
 
-export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, known: Kinds): CommitPlan {
+export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, known: KindResolver): CommitPlan {
   const { namespace } = repository.metadata;
-  const planWith = (kinds: Kinds) =>
+  const planWith = (kinds: KindResolver) =>
     planDirectory(files, new Map(), (object) => kinds.complete(object, namespace));
   const first = planWith(known);
-  const coming = first.apply.flatMap(({ object }) => listDefined(object));
+  const coming = first.apply.flatMap(({ object }) => listKindsOfCrd(object));
   const kinds = known.including(coming);
   // Plans again if the commit defines new kinds, because only now is it known whether their objects are namespaced.
   const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
@@ -76,7 +76,7 @@ export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, 
 }
 
 function stamp(repository: Named, { object, file }: DesiredObject): KubernetesObject {
-  const origin = `${nameSource(repository)}/${file}`;
+  const origin = `${sourceAnnotationPrefixOf(repository)}/${file}`;
   const { metadata, ...rest } = buildDesired({ object: withEncodedData(object), origin, policy: 'enforce' });
   const labels = { ...metadata.labels, [gitRepositoryLabel]: repository.metadata.name };
   return { ...rest, metadata: { ...metadata, labels } };

@@ -8,9 +8,9 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { fetchRepository } from './fetch-repository.ts';
 import type { RepositoryState } from './repository-state.ts';
-import { readStoredCommit, sweepRecords } from './stored-commit.ts';
+import { readStoredCommit, deleteOrphanedRepoRecords } from './stored-commit.ts';
 import { syncRepository, type SyncRepositoryDeps } from './sync-repository.ts';
-import { prepareCommit } from './take-commit.ts';
+import { prepareCommit } from './accept-fetched-commit.ts';
 import { watchObjects } from './watch-objects.ts';
 
 export interface RepositoriesDeps extends Omit<SyncRepositoryDeps, 'requestFetch' | 'watches'> {
@@ -41,7 +41,7 @@ export async function reconcileRepositories(
   }
 
   async function pass(key: string, until: AbortSignal): Promise<WorkResult | undefined> {
-    if (key === sweepKey) return sweepRecords(clusterApi, until).then(() => undefined);
+    if (key === sweepKey) return deleteOrphanedRepoRecords(clusterApi, until).then(() => undefined);
     const repository = await clusterApi.get(gitRepositories, parseKey(key), until);
     const before = states.get(key)?.repository;
     const isGone = repository === undefined || repository.metadata.deletionTimestamp !== undefined;

@@ -1,15 +1,15 @@
 import type { GitContent, GitError } from '../../api/cluster/git.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
-import type { Kinds } from '../kinds.ts';
-import type { Pruning } from '../prune-objects.ts';
-import type { Finding } from './apply-objects.ts';
-import type { Withheld } from './erasure.ts';
+import type { KindResolver } from '../kinds.ts';
+import type { PruneResult } from '../prune-objects.ts';
+import type { CachedApplyResult } from './apply-objects.ts';
+import type { WithheldErasure } from './erasure.ts';
 import type { CommitPlan } from './plan-commit.ts';
 import type { StoredCommit } from './stored-commit.ts';
 
 /** The result of the last fetch. */
-export interface Fetched extends Omit<StoredCommit, 'content'> {
+export interface LastFetchResult extends Omit<StoredCommit, 'content'> {
   /** The value of `fetchesBegun` just after this fetch began. */
   readonly serial: number;
   readonly generation: number | undefined;
@@ -20,26 +20,26 @@ export interface Fetched extends Omit<StoredCommit, 'content'> {
 }
 
 /** The commit that the cluster enforces. */
-export interface Kept {
+export interface EnforcedCommit {
   readonly stored: StoredCommit;
   readonly plan: CommitPlan;
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   /** Set once the commit has been fully applied. Later differences are drift. */
   isApplied: boolean;
   /** The objects that were changed or created until the commit was fully applied, for the commit's Event. */
   readonly done: Record<'changed' | 'created', string[]>;
   /** The last pruning, and the fetch that it followed. */
-  pruning?: Pruning & { readonly after: Fetched | undefined };
+  pruning?: PruneResult & { readonly after: LastFetchResult | undefined };
 }
 
-export type Hold = NonNullable<GitRepositoryStatus['held']>;
+export type ApprovalHold = NonNullable<GitRepositoryStatus['held']>;
 
-export interface Refusal {
+export interface CommitRejection {
   /** Identifies the fetch result that was rejected. */
   readonly about: string;
   readonly problems: readonly Diagnostic[];
   /** Set if the commit has no problems, and waits for approval. */
-  readonly hold?: Hold;
+  readonly hold?: ApprovalHold;
   readonly tries: number;
   readonly retryAtMs: number;
 }
@@ -48,13 +48,13 @@ export interface Refusal {
 export interface RepositoryState {
   /** The object as the last reconcile read it. */
   repository: GitRepository;
-  kept: Kept | undefined;
-  readonly findings: Map<string, Finding>;
-  fetched?: Fetched;
+  kept: EnforcedCommit | undefined;
+  readonly findings: Map<string, CachedApplyResult>;
+  fetched?: LastFetchResult;
   fetchesBegun: number;
   /** The writes that the last pass withheld because they would erase data, by object key. */
-  withheld: ReadonlyMap<string, Withheld>;
-  refusal?: Refusal | undefined;
+  withheld: ReadonlyMap<string, WithheldErasure>;
+  refusal?: CommitRejection | undefined;
   healedAtMs?: number;
   /** The number of consecutive failures. */
   readonly failures: { fetches: number; passes: number };

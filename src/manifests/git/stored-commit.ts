@@ -55,7 +55,7 @@ export async function storeCommit(
 }
 
 /** Deletes the commits and inventories of repositories that are gone. */
-export async function sweepRecords(
+export async function deleteOrphanedRepoRecords(
   clusterApi: Pick<ClusterApi, 'delete' | 'list'>,
   signal: AbortSignal,
 ): Promise<void> {

@@ -16,16 +16,16 @@ import { reportFindings } from '../problems-condition.ts';
 import {
   describeFetching,
   describeStatus,
-  uncheckedDrift,
+  driftUncheckedCondition,
   wasSuspended,
   type Report,
 } from './describe-status.ts';
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
 import { createOwnerFinder } from './find-owner.ts';
-import { nameSource } from './plan-commit.ts';
+import { sourceAnnotationPrefixOf } from './plan-commit.ts';
 import type { RepositoryState } from './repository-state.ts';
-import { takeCommit } from './take-commit.ts';
+import { acceptFetchedCommit } from './accept-fetched-commit.ts';
 import type { ObjectWatches } from './watch-objects.ts';
 
 export interface SyncRepositoryDeps {
@@ -82,13 +82,13 @@ async function work(
     ...deps,
     accountApi,
     findings,
-    findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
+    findOwner: createOwnerFinder(clusterApi, sourceAnnotationPrefixOf(repository)),
   };
   const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
   // After a suspension, revert nothing until the next fetch: manual changes may match commits that are not known yet.
   if (fetched === undefined && wasSuspended(repository))
     return { ready: describeFetching(spec), isTroubled: false };
-  state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));
+  state.refusal = fetched && (await acceptFetchedCommit(acting, state, fetched, signal));
   const { kept } = state;
   const objects = kept?.plan.objects ?? [];
   watches.follow(keyOf(repository), objects);
@@ -111,7 +111,7 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
         isStalled: true,
       } as const);
   const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
-  return { ready, fields, ...(isSuspended && { drifted: uncheckedDrift }), isTroubled: !isSuspended };
+  return { ready, fields, ...(isSuspended && { drifted: driftUncheckedCondition }), isTroubled: !isSuspended };
 }
 
 /** Writes the status. Returns when to recheck a failure that is not yet reported as `Stalled`. */

@@ -1,7 +1,7 @@
 import { gitRepositoryLabel } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
-import { isSameRequest } from '../../runtime/commit.ts';
+import { hasSameDesiredState } from '../../runtime/commit.ts';
 import { createInformer, type InformerOptions } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { formatKind } from '../kinds.ts';
@@ -33,7 +33,7 @@ export function watchObjects(
     const informer = createInformer(resource, { ...options, scope: { labelSelector: gitRepositoryLabel } });
     const watch: KindWatch = { informer, stop: new AbortController(), followers: new Map() };
     informer.subscribe(({ key, before, after }) => {
-      if (before !== undefined && isAsBefore(before, after)) return;
+      if (before !== undefined && isUnchangedIgnoringStatus(before, after)) return;
       for (const [repository, keys] of watch.followers) if (keys.has(key)) wake(repository);
     });
     // An object that was deleted before the first list causes no event.
@@ -63,12 +63,12 @@ export function watchObjects(
 }
 
 /** Whether the object is unchanged, apart from what hosts and controllers report. */
-export function isAsBefore(
+export function isUnchangedIgnoringStatus(
   before: KubernetesObject | undefined,
   after: KubernetesObject | undefined,
 ): boolean {
   if (before === undefined || after === undefined) return before === after;
   return (
-    before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && isSameRequest(before, after)
+    before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && hasSameDesiredState(before, after)
   );
 }

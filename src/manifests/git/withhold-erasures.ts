@@ -1,6 +1,6 @@
-import type { Erasure, Withheld } from './erasure.ts';
-import type { Kept, RepositoryState } from './repository-state.ts';
-import { isAsBefore } from './watch-objects.ts';
+import type { Erasure, WithheldErasure } from './erasure.ts';
+import type { EnforcedCommit, RepositoryState } from './repository-state.ts';
+import { isUnchangedIgnoringStatus } from './watch-objects.ts';
 
 /**
  * Returns the erasure if it has to wait. A manual change may match a commit that has not been fetched yet, so only a
@@ -8,14 +8,14 @@ import { isAsBefore } from './watch-objects.ts';
  */
 export function withholdErasure(
   state: Pick<RepositoryState, 'fetched' | 'fetchesBegun' | 'repository'>,
-  kept: Kept,
+  kept: EnforcedCommit,
   erasure: Erasure,
-  earlier: Withheld | undefined,
-): Withheld | undefined {
+  earlier: WithheldErasure | undefined,
+): WithheldErasure | undefined {
   const { fetched, fetchesBegun, repository } = state;
-  const isKnown = earlier !== undefined && isAsBefore(earlier.live, erasure.live);
+  const isKnown = earlier !== undefined && isUnchangedIgnoringStatus(earlier.live, erasure.live);
   const seenAfterFetch = isKnown ? earlier.seenAfterFetch : fetchesBegun;
-  const because = (cause: Withheld['cause']): Withheld => ({ ...erasure, seenAfterFetch, cause });
+  const because = (cause: WithheldErasure['cause']): WithheldErasure => ({ ...erasure, seenAfterFetch, cause });
   const { id } = kept.stored.content.commit;
   if (fetched === undefined || fetched.generation !== repository.metadata.generation)
     return because('awaitsFetch');
@@ -30,13 +30,13 @@ export function withholdErasure(
   return hold === undefined || isApproved || erasure.action === 'Delete' ? undefined : because('held');
 }
 
-const causes: Readonly<Record<Withheld['cause'], string>> = {
+const causes: Readonly<Record<WithheldErasure['cause'], string>> = {
   awaitsFetch: 'a fetch has yet to confirm that the commit is the newest',
   fetchFailed: 'the commit may not be the newest, because the fetch has failed',
   notNewest: 'the commit is not the newest',
   held: 'spec.hold is set; commit the change, or undo it by hand',
 };
 
-export function describeWithheld({ action, object, loss, cause }: Withheld): string {
+export function describeWithheld({ action, object, loss, cause }: WithheldErasure): string {
   return `${object} is not ${action === 'Delete' ? 'pruned' : 'set to the commit'}, because that may erase data (${loss.text}) and ${causes[cause]}`;
 }

@@ -2,9 +2,9 @@ import { createHash, createPublicKey } from 'node:crypto';
 import { secrets, type Secret } from '../../api/builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
-import type { HeldCertificate } from '../../reconcilers/cluster/acme-plan.ts';
+import type { StoredCertificate } from '../../reconcilers/cluster/acme-plan.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { listHosts } from '../authority/shown-identity.ts';
+import { listSubjectAltNames } from '../authority/served-tls-identity.ts';
 import {
   buildApiCertificateSecret,
   parseApiCertificateSecret,
@@ -13,26 +13,26 @@ import {
 import { readCertificateChain, type ChainProblem } from '../client/certificate-chain.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
 
-export const accountPlace = { namespace: systemNamespace, name: 'acme-account' } as const;
-export const issuedPlace = { namespace: systemNamespace, name: 'acme-certificate' } as const;
+export const accountSecretRef = { namespace: systemNamespace, name: 'acme-account' } as const;
+export const certificateSecretRef = { namespace: systemNamespace, name: 'acme-certificate' } as const;
 
 const directoryAnnotation = 'muster.dev/acme-directory';
 const accountKey = 'account.key';
 // A CA may issue a certificate that is valid from now by its own clock, which may be ahead of ours.
 const clockSkewMs = 5 * 60_000;
 
-export interface Issued extends CertificateFiles, HeldCertificate {
+export interface IssuedCertificate extends CertificateFiles, StoredCertificate {
   readonly fingerprint: string;
 }
 
 export function buildIssuedSecret(files: CertificateFiles, directoryURL: string): Secret {
   return {
     ...buildApiCertificateSecret(files),
-    metadata: { ...issuedPlace, annotations: { [directoryAnnotation]: directoryURL } },
+    metadata: { ...certificateSecretRef, annotations: { [directoryAnnotation]: directoryURL } },
   };
 }
 
-export function readIssued(secret: Secret, nowMs: number): ChainProblem | Issued {
+export function readIssuedCertificate(secret: Secret, nowMs: number): ChainProblem | IssuedCertificate {
   const files = parseApiCertificateSecret(secret);
   const now = readCertificateChain(files.certPem, files.keyPem, nowMs);
   const chain =
@@ -44,7 +44,7 @@ export function readIssued(secret: Secret, nowMs: number): ChainProblem | Issued
     expiresMs,
   } = chain;
   const directoryURL = secret.metadata.annotations?.[directoryAnnotation] ?? '';
-  const domains = listHosts(first.toString()).toSorted();
+  const domains = listSubjectAltNames(first.toString()).toSorted();
   return {
     ...files,
     fingerprint,
@@ -60,13 +60,13 @@ export async function ensureAccountKey(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   signal: AbortSignal,
 ): Promise<string> {
-  const stored = await clusterApi.get(secrets, accountPlace, signal);
+  const stored = await clusterApi.get(secrets, accountSecretRef, signal);
   if (stored !== undefined) return readAccountKey(stored);
   const data = { [accountKey]: encodeSecretText(createPrivateKeyPem()) };
   return readAccountKey(
     await clusterApi.create(
       secrets,
-      { apiVersion: 'v1', kind: 'Secret', metadata: { ...accountPlace }, data },
+      { apiVersion: 'v1', kind: 'Secret', metadata: { ...accountSecretRef }, data },
       signal,
     ),
   );

@@ -6,7 +6,7 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { fetchOutbound } from '../../base/net/outbound/fetch-outbound.ts';
 
 /** The CA is rate-limiting us. */
-export class LimitedError extends Error {
+export class RateLimitedError extends Error {
   override readonly name = 'LimitedError';
   readonly retryAfterMs: number;
 
@@ -75,7 +75,7 @@ export async function openAcmeClient(
     if (status !== 429 && (status !== 503 || retryAfterMs === undefined)) return answer;
     const detail =
       isJsonObject(body) && typeof body['detail'] === 'string' ? body['detail'] : `HTTP ${status}`;
-    throw new LimitedError(
+    throw new RateLimitedError(
       `the ACME server's rate limit was reached: ${detail}`,
       retryAfterMs ?? unsaidLimitMs,
     );

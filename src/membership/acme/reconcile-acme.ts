@@ -6,7 +6,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName, controllerComponent } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import {
   planAcme,
@@ -21,8 +21,8 @@ import { commit } from '../../runtime/commit.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
-import { buildIssuedSecret, ensureAccountKey, issuedPlace, readIssued } from './acme-secrets.ts';
-import { LimitedError } from './open-acme-client.ts';
+import { buildIssuedSecret, ensureAccountKey, certificateSecretRef, readIssuedCertificate } from './acme-secrets.ts';
+import { RateLimitedError } from './open-acme-client.ts';
 import { orderCertificate, type OrderDeps } from './order-certificate.ts';
 
 export interface AcmeLoopDeps extends OrderDeps {
@@ -79,8 +79,8 @@ async function pass(deps: PassDeps, signal: AbortSignal): Promise<WorkResult> {
   const { clusterApi, clock } = deps;
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const settings = acmeSettings(cluster);
-  const secret = await clusterApi.get(secrets, issuedPlace, signal);
-  const read = secret && readIssued(secret, clock.now());
+  const secret = await clusterApi.get(secrets, certificateSecretRef, signal);
+  const read = secret && readIssuedCertificate(secret, clock.now());
   const held = read === undefined || 'problem' in read ? undefined : read;
   const plan = planAcme({
     settings,
@@ -107,7 +107,7 @@ async function attempt(
   try {
     const files = await orderCertificate(settings, await ensureAccountKey(clusterApi, signal), deps, signal);
     const secret = buildIssuedSecret(files, directoryURL);
-    const issued = readIssued(secret, clock.now());
+    const issued = readIssuedCertificate(secret, clock.now());
     if ('problem' in issued)
       throw new Error(`the ACME server's certificate cannot be used: ${issued.problem}`);
     if (issued.domains.join() !== domains.join())
@@ -117,8 +117,8 @@ async function attempt(
       throw new Error('the new certificate is already about to expire: check the clock');
   } catch (error) {
     if (isAborted(signal)) throw error;
-    const problem = briefLine(describeError(error), maxOutputChars);
-    const retryAfterMs = error instanceof LimitedError ? error.retryAfterMs : undefined;
+    const problem = sanitizeAndTruncateLine(describeError(error), maxOutputChars);
+    const retryAfterMs = error instanceof RateLimitedError ? error.retryAfterMs : undefined;
     await notify(deps, reportFailure(status, { problem, retryAfterMs }, directoryURL, clock.now()), signal);
   }
 }

@@ -12,11 +12,11 @@ import { orAborted } from '../../base/or-aborted.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { parseAddress } from '../client/address.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { accountPlace, issuedPlace, readIssued, readThumbprint } from './acme-secrets.ts';
+import { accountSecretRef, certificateSecretRef, readIssuedCertificate, readThumbprint } from './acme-secrets.ts';
 import { createChallengeListener } from './challenge-listener.ts';
 
 export interface ServeAcmeDeps {
@@ -38,9 +38,9 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
   const { clock, config } = deps.context;
   const cluster = follow(deps, clusters, { name: clusterName }, signal);
   const member = follow(deps, members, { name: config.name }, signal);
-  const account = follow(deps, secrets, accountPlace, signal);
-  const issued = follow(deps, secrets, issuedPlace, signal);
-  using changes = followChanges([cluster, member, issued], clock);
+  const account = follow(deps, secrets, accountSecretRef, signal);
+  const issued = follow(deps, secrets, certificateSecretRef, signal);
+  using changes = createChangeWaiter([cluster, member, issued], clock);
   const listener = createChallengeListener(() => readThumbprint(account.get()));
   try {
     // Wait for the informers to sync, or ACME would appear to be disabled.
@@ -96,7 +96,7 @@ function show(
 ): ConditionText | undefined {
   const issued =
     domains.length > 0 && secret !== undefined && member !== undefined
-      ? readIssued(secret, context.clock.now())
+      ? readIssuedCertificate(secret, context.clock.now())
       : undefined;
   if (issued === undefined || 'problem' in issued) {
     apiServer.showIssued(undefined);

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { showIdentity } from '../authority/shown-identity.ts';
+import { serveTlsIdentity } from '../authority/served-tls-identity.ts';
 import { isWildcard, parseAddress } from '../client/address.ts';
-import { signIdentity } from '../files/sign-identity.ts';
+import { reissueMemberCertificates } from '../files/reissue-member-certificates.ts';
 import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import type { DesiredListeners } from './plan-listeners.ts';
 
@@ -22,7 +22,7 @@ export function listCertificateHosts(
 }
 
 /** Reissues the member's certificate if it does not cover all of `hosts`. */
-export async function certify(
+export async function ensureCertificateCoversHosts(
   { context, apiServer }: AddressesDeps,
   at: MemberEndpoints,
   hosts: readonly string[],
@@ -32,8 +32,8 @@ export async function certify(
   if (asked === at.certifiedFor) return;
   if (lacksHost(at.certPem, hosts)) {
     const { name } = at.config;
-    at.certPem = (await signIdentity(dataDir, identity, { name, hosts }, clock)).certPem;
-    await showIdentity(apiServer, identity, { name, certPem: at.certPem }, clock);
+    at.certPem = (await reissueMemberCertificates(dataDir, identity, { name, hosts }, clock)).certPem;
+    await serveTlsIdentity(apiServer, identity, { name, certPem: at.certPem }, clock);
     logger.info({ hosts }, 'the certificate of this member now covers more addresses');
   }
   at.certifiedFor = asked;

@@ -1,17 +1,17 @@
 import { members } from '../../api/generated/resources.ts';
 import { isIsolated } from '../../base/isolation.ts';
-import type { NextHandler } from '../../consensus/consensus.ts';
+import type { ReplacementListener } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
-import { tryMember } from '../client/post-to-member.ts';
+import { tryPostToMember } from '../client/post-to-member.ts';
 import { changeConfig } from '../files/config.ts';
 import { credentialsOf } from '../validity/query-membership.ts';
 import { explainListenError } from './api-listeners.ts';
-import { certify } from './certificate-hosts.ts';
-import { chooseNextListen } from './choose-listen.ts';
+import { ensureCertificateCoversHosts } from './certificate-hosts.ts';
+import { chooseNextListenAddress } from './choose-listen-address.ts';
 import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
-import { reachPath, type ReachAnswer, type ReachRequest } from './reach-route.ts';
-import { findUnknownName } from './resolve-names.ts';
+import { reachabilityCheckPath, type ReachabilityResponse, type ReachabilityRequest } from './reach-route.ts';
+import { findDnsResolutionProblem } from './resolve-names.ts';
 
 const followLimitMs = 30_000;
 const followLookMs = 200;
@@ -29,10 +29,10 @@ export async function moveAddress(
 ): Promise<string | undefined> {
   const { context, consensus, clusterApi } = deps;
   if (isIsolated()) return 'a simulated member keeps its loopback address';
-  const problem = findAddressProblem(deps, to) ?? (await findUnknownName(at.resolveNames, to));
+  const problem = findAddressProblem(deps, to) ?? (await findDnsResolutionProblem(at.resolveNames, to));
   if (problem !== undefined) return problem;
-  const listen = chooseNextListen({ ...at.config, address: to }, at.listen);
-  let next: NextHandler | undefined;
+  const listen = chooseNextListenAddress({ ...at.config, address: to }, at.listen);
+  let next: ReplacementListener | undefined;
   try {
     next = listen === undefined ? undefined : await consensus.listen(listen);
   } catch (error) {
@@ -40,7 +40,7 @@ export async function moveAddress(
   }
   let isTold = false;
   try {
-    await certify(
+    await ensureCertificateCoversHosts(
       deps,
       at,
       [at.config.address, to].map((address) => requireAddress(address).host),
@@ -99,15 +99,15 @@ async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSigna
  * Asks each other member whether it can reach this one at `to`, and which address it has on record. Members that are
  * offline or too old to answer are left out: they do not block the move, and learn the address when they return.
  */
-async function askOthers({ context, consensus }: AddressesDeps, to: string): Promise<readonly ReachAnswer[]> {
+async function askOthers({ context, consensus }: AddressesDeps, to: string): Promise<readonly ReachabilityResponse[]> {
   const { config, identity, logger } = context;
-  const content: ReachRequest = { clusterId: config.clusterId, address: to };
+  const content: ReachabilityRequest = { clusterId: config.clusterId, address: to };
   const others = consensus.membership.peers.list().filter(({ id }) => id !== config.id);
   const answers = await Promise.all(
-    others.map(async (peer): Promise<readonly ReachAnswer[]> => {
-      const asked = { address: peer.address, path: reachPath, content };
-      const { code, body, message } = await tryMember(asked, credentialsOf(identity, [peer]), reachLimits);
-      if (code === 200) return [body as unknown as ReachAnswer]; // sent by an authenticated member
+    others.map(async (peer): Promise<readonly ReachabilityResponse[]> => {
+      const asked = { address: peer.address, path: reachabilityCheckPath, content };
+      const { code, body, message } = await tryPostToMember(asked, credentialsOf(identity, [peer]), reachLimits);
+      if (code === 200) return [body as unknown as ReachabilityResponse]; // sent by an authenticated member
       logger.debug(
         { member: peer.name, reason: message },
         'a member did not report whether it can reach this one',

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -7,20 +7,20 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Peer, PeerDirectory } from '../../consensus/membership/membership.ts';
 import { connectToPeer, createMemberContext } from '../../consensus/peer/peer-tls.ts';
 import { parseAddress } from '../client/address.ts';
-import { provenKeyOf, readPosted } from '../member-routes.ts';
+import { tlsClientKeyHashOf, readJsonPostBody } from '../member-routes.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 
 /** The endpoint at which a member asks a peer to test its new address before it switches to it. */
-export const reachPath = '/muster/v1/reach';
+export const reachabilityCheckPath = '/muster/v1/reach';
 
 /** Sent with the member's certificate, so that the handshake proves its key. */
-export interface ReachRequest {
+export interface ReachabilityRequest {
   readonly clusterId: string;
   /** The requesting member's new or current `host:port`. */
   readonly address: string;
 }
 
-export interface ReachAnswer {
+export interface ReachabilityResponse {
   /** The name of the responding member. */
   readonly member: string;
   /** The `host:port` that it currently has for the requesting member. */
@@ -29,7 +29,7 @@ export interface ReachAnswer {
   readonly problem?: string;
 }
 
-export interface ReachRouteDeps {
+export interface ReachabilityRouteDeps {
   readonly peers: PeerDirectory;
   readonly clusterId: string;
   readonly memberName: string;
@@ -38,28 +38,28 @@ export interface ReachRouteDeps {
 }
 
 /** The route is public, but it answers only a caller that holds a member's key, and only about that member. */
-export function createReachRoute(deps: ReachRouteDeps): ExtraRoute {
-  return { prefix: reachPath, isPublic: true, handle: (exchange) => answerReach(deps, exchange) };
+export function createReachabilityRoute(deps: ReachabilityRouteDeps): ExtraRoute {
+  return { prefix: reachabilityCheckPath, isPublic: true, handle: (exchange) => answerReach(deps, exchange) };
 }
 
-async function answerReach(deps: ReachRouteDeps, exchange: Exchange): Promise<Answer> {
+async function answerReach(deps: ReachabilityRouteDeps, exchange: Exchange): Promise<HttpResponse> {
   const { peers, clusterId, memberName } = deps;
-  const { clusterId: asked, address } = ((await readPosted(exchange)) ?? {}) as Partial<ReachRequest>; // the fields are checked below
-  const peer = peers.findByPublicKey(provenKeyOf(exchange) ?? '');
+  const { clusterId: asked, address } = ((await readJsonPostBody(exchange)) ?? {}) as Partial<ReachabilityRequest>; // the fields are checked below
+  const peer = peers.findByPublicKey(tlsClientKeyHashOf(exchange) ?? '');
   if (peer === undefined) throw apiError('Unauthorized', 'a member certificate is required');
   if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are required');
   if (asked !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);
   const problem = await findProblem(deps, { ...peer, address }, exchange.signal);
-  const answer: ReachAnswer = {
+  const answer: ReachabilityResponse = {
     member: memberName,
     known: peer.address,
     ...(problem === undefined ? {} : { problem }),
   };
-  return jsonAnswer(200, answer);
+  return jsonResponse(200, answer);
 }
 
 async function findProblem(
-  { member, clock }: ReachRouteDeps,
+  { member, clock }: ReachabilityRouteDeps,
   peer: Peer,
   signal: AbortSignal,
 ): Promise<string | undefined> {

@@ -7,11 +7,11 @@ import { clusterName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import { commit } from '../../runtime/commit.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { changeConfig, type MemberConfig } from '../files/config.ts';
 import { createApiListeners } from './api-listeners.ts';
-import { certify, listCertificateHosts } from './certificate-hosts.ts';
-import { chooseListen } from './choose-listen.ts';
+import { ensureCertificateCoversHosts, listCertificateHosts } from './certificate-hosts.ts';
+import { chooseListenAddress } from './choose-listen-address.ts';
 import { moveAddress } from './move-address.ts';
 import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import { planListeners, type DesiredListeners } from './plan-listeners.ts';
@@ -31,7 +31,7 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
     config,
     certPem: identity.member.certPem,
     certifiedFor: '',
-    listen: { ...chooseListen(config), port: consensus.port },
+    listen: { ...chooseListenAddress(config), port: consensus.port },
     listeners: createApiListeners(apiServer, logger.child({ part: 'doors' })),
     resolveNames: createNameResolver(clock),
   };
@@ -41,7 +41,7 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
         if (key === config.name) changed();
       }),
   };
-  using changes = followChanges([own, clusters], clock);
+  using changes = createChangeWaiter([own, clusters], clock);
   try {
     while (!isAborted(signal)) {
       const isSettled = await look(deps, at, signal).catch((error: unknown) => {
@@ -69,7 +69,7 @@ async function look(deps: AddressesDeps, at: MemberEndpoints, signal: AbortSigna
   const resolved = await at.resolveNames(addresses);
   const plan = planListeners(requests, { localAddresses, mainAddress: at.listen, resolved });
   // Update the certificate first, so that it is valid for an address by the time clients can connect to it.
-  await certify(deps, at, listCertificateHosts(at.config.address, requests, localAddresses));
+  await ensureCertificateCoversHosts(deps, at, listCertificateHosts(at.config.address, requests, localAddresses));
   const failures = await at.listeners.set(plan.listeners);
   const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
   await report(deps, at, own, [...problems, ...plan.problems, ...failures], signal);

@@ -7,7 +7,7 @@ import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { isAborted } from '../../runtime/backoff.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { withMemberContexts, type KubeconfigFile, type ReachableCluster } from '../client/member-contexts.ts';
 import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
@@ -27,7 +27,7 @@ const lookEveryMs = 60_000;
 
 /** Updates this host's admin kubeconfig as members join, leave or change address. Runs until aborted. */
 export async function reconcileKubeconfig(deps: KubeconfigDeps, signal: AbortSignal): Promise<void> {
-  using changes = followChanges([deps.members, deps.clusters], deps.clock);
+  using changes = createChangeWaiter([deps.members, deps.clusters], deps.clock);
   for (let written = ''; !isAborted(signal);) {
     const cluster = describeReachable(deps);
     const key = JSON.stringify(cluster);

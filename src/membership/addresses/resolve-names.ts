@@ -27,7 +27,7 @@ export function createNameResolver({ monotonicMs }: Pick<Clock, 'monotonicMs'>):
 }
 
 /** Returns an error message if the address has a DNS name that does not resolve, otherwise undefined. */
-export async function findUnknownName(
+export async function findDnsResolutionProblem(
   resolveNames: NameResolver,
   address: string,
 ): Promise<string | undefined> {

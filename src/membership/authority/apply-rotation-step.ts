@@ -1,19 +1,19 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ApiServer } from '../../apiserver/api-server.ts';
-import { earliestNow } from '../../base/clock.ts';
+import { nowLowerBound } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { withAuthorities, type TrustingKubeconfig } from '../client/kubeconfig-authorities.ts';
-import { withRenewedUsers, type UsersFile } from '../certificates/renew-users.ts';
+import { withAuthorities, type KubeconfigWithCas } from '../client/kubeconfig-authorities.ts';
+import { withRenewedClientCerts, type KubeconfigUsers } from '../certificates/renew-users.ts';
 import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
 import { isIssuedBy } from '../pki/is-member-of.ts';
-import { signIdentity } from '../files/sign-identity.ts';
+import { reissueMemberCertificates } from '../files/reissue-member-certificates.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { removeRotationFile, writeRotationFile } from './rotation-file.ts';
-import { formerOf, newOf, viewOf, type OpenRotation } from './rotation-record.ts';
-import { stateIn } from './held-authority.ts';
-import { listHosts, showIdentity } from './shown-identity.ts';
+import { oldCaOf, newCaOf, rotationWithoutKeys, type UnfinishedRotation } from './rotation-record.ts';
+import { caStateInRotation } from './current-ca-holder.ts';
+import { listSubjectAltNames, serveTlsIdentity } from './served-tls-identity.ts';
 
 export interface RotationStepDeps {
   readonly context: Pick<OwnMember, 'clock' | 'config' | 'dataDir' | 'identity' | 'logger'>;
@@ -22,11 +22,11 @@ export interface RotationStepDeps {
 }
 
 /** Applies one step of the CA rotation on this member. Idempotent, so a step that was interrupted can be repeated. */
-export async function applyRotationStep(deps: RotationStepDeps, exchange: OpenRotation): Promise<void> {
+export async function applyRotationStep(deps: RotationStepDeps, exchange: UnfinishedRotation): Promise<void> {
   const { context } = deps;
   const { dataDir, identity, logger } = context;
-  const state = stateIn(exchange);
-  const other = [formerOf(exchange), newOf(exchange)].find(
+  const state = caStateInRotation(exchange);
+  const other = [oldCaOf(exchange), newCaOf(exchange)].find(
     ({ certPem }) => certPem !== state.signing.certPem,
   );
   const isSwitching = identity.authority.certPem !== state.signing.certPem;
@@ -45,7 +45,7 @@ export async function applyRotationStep(deps: RotationStepDeps, exchange: OpenRo
   await editKubeconfig(deps, exchange);
   await replaceFile(dataDir.clusterKey, state.signing.keyPem, 0o600);
   await replaceFile(dataDir.clusterCert, state.signing.certPem, 0o644);
-  const { step, id } = viewOf(exchange);
+  const { step, id } = rotationWithoutKeys(exchange);
   if (step === 'Ended' || step === 'Canceled') {
     // From here on, only `cluster.crt` and `cluster.key` define the CA.
     identity.authority.take({ signing: state.signing, shown: state.shown });
@@ -60,10 +60,10 @@ async function reissueCertificates({ context }: RotationStepDeps): Promise<void>
   const { config, dataDir, identity, clock } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
   if (isIssuedBy(certificate, new X509Certificate(identity.authority.certPem))) return;
-  await signIdentity(
+  await reissueMemberCertificates(
     dataDir,
     identity,
-    { name: config.name, hosts: listHosts(certificate.toString()) },
+    { name: config.name, hosts: listSubjectAltNames(certificate.toString()) },
     clock,
   );
 }
@@ -71,22 +71,22 @@ async function reissueCertificates({ context }: RotationStepDeps): Promise<void>
 async function show({ context, apiServer }: RotationStepDeps): Promise<void> {
   const { config, dataDir, identity, clock } = context;
   const certPem = await readFile(dataDir.memberCert, 'utf8');
-  await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
+  await serveTlsIdentity(apiServer, identity, { name: config.name, certPem }, clock);
 }
 
 /** Updates this host's admin kubeconfig. Errors are only logged, so that a broken file does not block the rotation. */
 async function editKubeconfig(
   { context, kubeconfig }: RotationStepDeps,
-  { formerCert, newCert }: OpenRotation,
+  { formerCert, newCert }: UnfinishedRotation,
 ): Promise<void> {
   const { identity, clock, logger } = context;
   try {
     const { certPem, keyPem, trusted } = identity.authority;
     const authorities = { clusterPems: trusted, keepsOthers: true } as const;
     const signing = { certPem, keyPem, trusted: [formerCert, newCert] };
-    await kubeconfig.edit<TrustingKubeconfig & UsersFile>(async (file) => {
+    await kubeconfig.edit<KubeconfigWithCas & KubeconfigUsers>(async (file) => {
       const trusting = withAuthorities(file, authorities);
-      const renewed = await withRenewedUsers(trusting ?? file, signing, earliestNow(clock));
+      const renewed = await withRenewedClientCerts(trusting ?? file, signing, nowLowerBound(clock));
       return renewed ?? trusting;
     });
   } catch (error) {

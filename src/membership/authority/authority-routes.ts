@@ -2,22 +2,22 @@ import { apiError } from '../../api/api-error.ts';
 import {
   authorityPath,
   rotateAuthorityPath,
-  type AuthorityAnswer,
-  type RotationAnswer,
+  type CaResponse,
+  type RotationResponse,
   type RotationRequest,
 } from '../../api/cluster/authority.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import { readBody } from '../../apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import { parseSmallJson } from '../../base/json-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { beginRotation, cancelRotation, type ChangeRotationDeps } from './change-rotation.ts';
-import { viewOf, type CaRotation } from './rotation-record.ts';
-import type { HeldAuthority } from './held-authority.ts';
+import { rotationWithoutKeys, type CaRotation } from './rotation-record.ts';
+import type { CurrentCaHolder } from './current-ca-holder.ts';
 
 export interface AuthorityRoutesDeps extends ChangeRotationDeps {
-  readonly authority: HeldAuthority;
+  readonly authority: CurrentCaHolder;
   readonly logger: Logger;
 }
 
@@ -35,17 +35,17 @@ export function createAuthorityRoutes(deps: AuthorityRoutesDeps): readonly Extra
   ];
 }
 
-function answerAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange): Answer {
+function answerAuthority({ authority }: AuthorityRoutesDeps, { method }: Exchange): HttpResponse {
   if (method !== 'GET') throw apiError('MethodNotAllowed', 'reading the CA requires GET');
   const endsAt = authority.exchange?.endsAt;
-  const answer: AuthorityAnswer = {
+  const answer: CaResponse = {
     certificates: authority.trusted,
     ...(endsAt === undefined || authority.trusted.length < 2 ? {} : { endsAt }),
   };
-  return jsonAnswer(200, answer);
+  return jsonResponse(200, answer);
 }
 
-async function answerRotation(deps: AuthorityRoutesDeps, exchange: Exchange): Promise<Answer> {
+async function answerRotation(deps: AuthorityRoutesDeps, exchange: Exchange): Promise<HttpResponse> {
   const { record, logger } = deps;
   const { method, signal, log } = exchange;
   if (method === 'GET') {
@@ -64,9 +64,9 @@ async function answerRotation(deps: AuthorityRoutesDeps, exchange: Exchange): Pr
   return answerWith(changed);
 }
 
-function answerWith(exchange: CaRotation | undefined): Answer {
-  const answer: RotationAnswer = exchange === undefined ? {} : { exchange: viewOf(exchange) };
-  return jsonAnswer(200, answer);
+function answerWith(exchange: CaRotation | undefined): HttpResponse {
+  const answer: RotationResponse = exchange === undefined ? {} : { exchange: rotationWithoutKeys(exchange) };
+  return jsonResponse(200, answer);
 }
 
 export function parseRotationRequest(body: Buffer): RotationRequest {

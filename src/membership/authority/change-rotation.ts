@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { apiError } from '../../api/api-error.ts';
 import type { RotationStep } from '../../api/cluster/authority.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { type Clock, earliestNow, latestNow } from '../../base/clock.ts';
+import { type Clock, nowLowerBound, nowUpperBound } from '../../base/clock.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
-import { isOpen, type CaRotation, type OpenRotation } from './rotation-record.ts';
+import { isRotationUnfinished, type CaRotation, type UnfinishedRotation } from './rotation-record.ts';
 import type { StoredRotation } from './stored-rotation.ts';
 
 export interface ChangeRotationDeps {
@@ -23,11 +23,11 @@ export async function beginRotation(
   endsInSeconds: number | undefined,
   signal: AbortSignal,
 ): Promise<CaRotation> {
-  const endsAt = (seconds: number): string => formatTimestamp(latestNow(deps.clock) + seconds * 1_000);
+  const endsAt = (seconds: number): string => formatTimestamp(nowUpperBound(deps.clock) + seconds * 1_000);
   return change(
     deps,
     (stored) => {
-      if (!isOpen(stored)) return foundNext(deps, stored, endsAt(endsInSeconds ?? defaultEndsInSeconds));
+      if (!isRotationUnfinished(stored)) return foundNext(deps, stored, endsAt(endsInSeconds ?? defaultEndsInSeconds));
       if (stored.step === 'Trusted' || stored.step === 'Signing') {
         return endsInSeconds === undefined ? stored : { ...stored, endsAt: endsAt(endsInSeconds) };
       }
@@ -50,7 +50,7 @@ export async function cancelRotation(deps: ChangeRotationDeps, signal: AbortSign
   return change(
     deps,
     (stored) => {
-      if (!isOpen(stored)) throw apiError('Conflict', 'no CA rotation is in progress');
+      if (!isRotationUnfinished(stored)) throw apiError('Conflict', 'no CA rotation is in progress');
       if (stored.step === 'Ended') {
         throw apiError('Conflict', 'the old CA is no longer trusted, so the rotation cannot be cancelled');
       }
@@ -84,7 +84,7 @@ async function foundNext(
  */
 export async function createImmediateRotation(
   deps: Pick<ChangeRotationDeps, 'authority' | 'clock'>,
-): Promise<OpenRotation> {
+): Promise<UnfinishedRotation> {
   const next = await createNext(deps);
   return { ...next, step: 'Ended', endsAt: next.startedAt };
 }
@@ -92,11 +92,11 @@ export async function createImmediateRotation(
 async function createNext({
   authority: { certPem, keyPem },
   clock,
-}: Pick<ChangeRotationDeps, 'authority' | 'clock'>): Promise<Omit<OpenRotation, 'endsAt' | 'step'>> {
+}: Pick<ChangeRotationDeps, 'authority' | 'clock'>): Promise<Omit<UnfinishedRotation, 'endsAt' | 'step'>> {
   // Keep the subject. The two CAs are distinguished by the key identifier in each certificate.
   const id = /^CN=muster-(.+)$/.exec(new X509Certificate(certPem).subject)?.[1] ?? 'cluster';
   const newKey = createPrivateKeyPem();
-  const newCert = await createAuthority(id, newKey, earliestNow(clock));
+  const newCert = await createAuthority(id, newKey, nowLowerBound(clock));
   const startedAt = formatTimestamp(clock.now());
   return { startedAt, formerCert: certPem, newCert, keys: { former: keyPem, new: newKey } };
 }

@@ -6,11 +6,11 @@ import { describeError } from '../../base/describe-error.ts';
 import { alignTimer } from '../../base/align-timer.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import { applyRotationStep, type RotationStepDeps } from './apply-rotation-step.ts';
 import { readRotationFile } from './rotation-file.ts';
-import { isOpen, viewOf, type CaRotation, type OpenRotation } from './rotation-record.ts';
+import { isRotationUnfinished, rotationWithoutKeys, type CaRotation, type UnfinishedRotation } from './rotation-record.ts';
 import type { StoredRotation } from './stored-rotation.ts';
 
 export interface FollowRotationDeps extends RotationStepDeps {
@@ -27,7 +27,7 @@ const barrierMs = 5_000;
 /** What a member must do about the stored CA rotation. */
 type OwnDuty =
   | { readonly kind: 'rest' }
-  | { readonly kind: 'carry out'; readonly exchange: OpenRotation }
+  | { readonly kind: 'carry out'; readonly exchange: UnfinishedRotation }
   /** The rotation finished without this member, and the new key is no longer in the store. */
   | { readonly kind: 'missed'; readonly exchange: CaRotation; readonly problem: string };
 
@@ -36,7 +36,7 @@ export async function followRotation(deps: FollowRotationDeps, signal: AbortSign
   const { context, record } = deps;
   const { clock } = context;
   const logger = context.logger.child({ part: 'authority' });
-  using changes = followChanges([record], clock);
+  using changes = createChangeWaiter([record], clock);
   const done: Done = { duty: '', isCurrent: false };
   while (!isAborted(signal)) {
     const isDone = await look(deps, done, signal).catch((error: unknown) => {
@@ -90,7 +90,7 @@ async function report(
     clusterApi,
     { name: config.name, fieldManager: 'muster-authority' },
     (status) => {
-      status.rotationID = viewOf(exchange).id;
+      status.rotationID = rotationWithoutKeys(exchange).id;
       setCondition(status, { type: memberRotationCondition, ...conditionText }, clock.now());
     },
     signal,
@@ -99,7 +99,7 @@ async function report(
 }
 
 function describeStep(exchange: CaRotation): string {
-  const { step, id } = viewOf(exchange);
+  const { step, id } = rotationWithoutKeys(exchange);
   switch (step) {
     case 'Trusted':
     case 'Returning':
@@ -116,10 +116,10 @@ function describeStep(exchange: CaRotation): string {
 /** Decides from the stored rotation, the one in this member's rotation file, and the PEM of its signing CA. */
 export function planRotationStep(
   stored: CaRotation | undefined,
-  begun: OpenRotation | undefined,
+  begun: UnfinishedRotation | undefined,
   signing: string,
 ): OwnDuty {
-  if (isOpen(stored)) return { kind: 'carry out', exchange: stored };
+  if (isRotationUnfinished(stored)) return { kind: 'carry out', exchange: stored };
   // No stored rotation: there never was one, or the store was restored from an older copy. Cancel any local one.
   if (stored === undefined) {
     return begun === undefined

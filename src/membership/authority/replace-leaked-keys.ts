@@ -8,11 +8,11 @@ import { decodeTombstone, tombstonesPrefix } from '../../consensus/membership/pe
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
-import { trustPasswordPlace } from '../client/trust-password.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
+import { trustPasswordSecretRef } from '../client/trust-password.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { createImmediateRotation } from './change-rotation.ts';
-import type { Leak, StoredRotation } from './stored-rotation.ts';
+import type { CompromisedMemberTombstone, StoredRotation } from './stored-rotation.ts';
 
 export interface ReplaceKeysDeps {
   readonly store: StoreReader;
@@ -43,7 +43,7 @@ export async function replaceLeakedKeys(deps: ReplaceKeysDeps, signal: AbortSign
     subscribe: (changed: () => void) =>
       followPrefix(store, tombstonesPrefix, { reset: changed, change: changed }),
   };
-  using changes = followChanges([source], clock);
+  using changes = createChangeWaiter([source], clock);
   while (!isAborted(signal)) {
     const leaks = findLeaks(store);
     if (leaks.length === 0) await changes.wait(lookEveryMs, signal);
@@ -53,7 +53,7 @@ export async function replaceLeakedKeys(deps: ReplaceKeysDeps, signal: AbortSign
 
 async function tryToReplace(
   deps: ReplaceKeysDeps,
-  leaks: readonly Leak[],
+  leaks: readonly CompromisedMemberTombstone[],
   parent: AbortSignal,
 ): Promise<boolean> {
   const { clock, logger } = deps;
@@ -68,7 +68,7 @@ async function tryToReplace(
   }
 }
 
-function findLeaks(store: StoreReader): readonly Leak[] {
+function findLeaks(store: StoreReader): readonly CompromisedMemberTombstone[] {
   return store
     .range(tombstonesPrefix)
     .entries.map((entry) => ({ entry, tombstone: decodeTombstone(entry.value) }))
@@ -79,16 +79,16 @@ function findLeaks(store: StoreReader): readonly Leak[] {
 /** Starts the key rotation and marks the tombstones as handled, in one write. Every pass retries until that commits. */
 async function replace(
   { record, clusterApi, authority, term, clock, logger }: ReplaceKeysDeps,
-  leaks: readonly Leak[],
+  leaks: readonly CompromisedMemberTombstone[],
   signal: AbortSignal,
 ): Promise<void> {
   const { revision } = record.read();
   const exchange = await createImmediateRotation({ authority, clock });
   // An attacker with the member's disk can run a dictionary attack on the trust password's hash.
-  await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
+  await clusterApi.delete(secrets, trustPasswordSecretRef, {}, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;
   const members = leaks.map(({ tombstone }) => tombstone.name);
   logger.warn({ members }, "rotated the cluster's keys: the old ones were on a compromised host");
   // An attacker with the old keys had admin access until now, and may have set a new trust password.
-  await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
+  await clusterApi.delete(secrets, trustPasswordSecretRef, {}, signal);
 }

@@ -1,4 +1,4 @@
-import type { RotationStep, RotationView } from '../../api/cluster/authority.ts';
+import type { RotationStep, PublicRotationState } from '../../api/cluster/authority.ts';
 import { parseJson } from '../../base/json-object.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 import { fingerprintOf } from '../pki/keys.ts';
@@ -18,7 +18,7 @@ export interface CaRotation {
 }
 
 /** A rotation that some members have not finished applying. */
-export type OpenRotation = CaRotation & Required<Pick<CaRotation, 'keys'>>;
+export type UnfinishedRotation = CaRotation & Required<Pick<CaRotation, 'keys'>>;
 
 export function parseRotation(text: string, where: string): CaRotation {
   const rotation = parseJson(text);
@@ -26,7 +26,7 @@ export function parseRotation(text: string, where: string): CaRotation {
   return rotation as CaRotation; // written by a member
 }
 
-export function isOpen(exchange: CaRotation | undefined): exchange is OpenRotation {
+export function isRotationUnfinished(exchange: CaRotation | undefined): exchange is UnfinishedRotation {
   return exchange?.keys !== undefined;
 }
 
@@ -35,16 +35,16 @@ export function idOf({ newCert }: Pick<CaRotation, 'newCert'>): string {
 }
 
 /** Returns the rotation without its keys, for users and controllers. */
-export function viewOf(exchange: CaRotation): RotationView {
+export function rotationWithoutKeys(exchange: CaRotation): PublicRotationState {
   const { step, startedAt, endsAt, finishedAt } = exchange;
   const end = finishedAt === undefined ? {} : { finishedAt };
   return { step, id: idOf(exchange), startedAt, endsAt, ...end };
 }
 
-export function formerOf({ formerCert, keys }: OpenRotation): KeyedCertificate {
+export function oldCaOf({ formerCert, keys }: UnfinishedRotation): KeyedCertificate {
   return { certPem: formerCert, keyPem: keys.former };
 }
 
-export function newOf({ newCert, keys }: OpenRotation): KeyedCertificate {
+export function newCaOf({ newCert, keys }: UnfinishedRotation): KeyedCertificate {
   return { certPem: newCert, keyPem: keys.new };
 }

@@ -11,7 +11,7 @@ import { parseRotation, type CaRotation } from './rotation-record.ts';
 const key = '/muster/authority-exchange';
 
 /** The tombstone of a member that was removed as compromised, whose keys may have leaked. */
-export interface Leak {
+export interface CompromisedMemberTombstone {
   readonly entry: StoredEntry;
   readonly tombstone: Tombstone;
 }
@@ -21,7 +21,7 @@ export interface RotationWrite {
   readonly revision: number;
   readonly term?: number;
   /** The leaks that caused this rotation. The same write marks them as handled. */
-  readonly leaks?: readonly Leak[];
+  readonly leaks?: readonly CompromisedMemberTombstone[];
 }
 
 /** The rotation record, which is the only membership data that bypasses the API (ADR 50). */
@@ -65,7 +65,7 @@ export function openStoredRotation(store: WritableStore): StoredRotation {
   };
 }
 
-function markDone({ entry, tombstone }: Leak) {
+function markDone({ entry, tombstone }: CompromisedMemberTombstone) {
   const { hasKeys: _done, reason, ...farewell } = tombstone;
   return { kind: 'put', key: entry.key, value: encodeTombstone(tombstone, reason, farewell) } as const;
 }

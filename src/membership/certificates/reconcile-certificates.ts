@@ -6,25 +6,25 @@ import type { Member, MemberStatus } from '../../api/generated/member.ts';
 import { agentComponent } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
-import { earliestNow } from '../../base/clock.ts';
+import { nowLowerBound } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isRenewalDue, evaluateExpiry } from '../../reconcilers/certificate-expiry.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
-import { followChanges, type ChangeSource } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter, type ChangeSource } from '../../runtime/create-change-waiter.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
-import { listHosts, showIdentity } from '../authority/shown-identity.ts';
-import { apiCertificatePlace, parseApiCertificateSecret } from '../client/api-certificate-secret.ts';
+import { listSubjectAltNames, serveTlsIdentity } from '../authority/served-tls-identity.ts';
+import { apiCertificateSecretRef, parseApiCertificateSecret } from '../client/api-certificate-secret.ts';
 import { readCertificateChain } from '../client/certificate-chain.ts';
-import { withAuthorities, type TrustingKubeconfig } from '../client/kubeconfig-authorities.ts';
+import { withAuthorities, type KubeconfigWithCas } from '../client/kubeconfig-authorities.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { KubeconfigEditor } from '../files/kubeconfig-file.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { signIdentity } from '../files/sign-identity.ts';
+import { reissueMemberCertificates } from '../files/reissue-member-certificates.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { renewAuthority } from './renew-authority.ts';
-import { withRenewedUsers, type UsersFile } from './renew-users.ts';
+import { withRenewedClientCerts, type KubeconfigUsers } from './renew-users.ts';
 
 export interface CertificatesDeps {
   readonly context: OwnMember;
@@ -54,7 +54,7 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
   const { context, clusterApi } = deps;
   const { config, clock, random } = context;
   const logger = context.logger.child({ part: 'certificates' });
-  const { namespace, name } = apiCertificatePlace;
+  const { namespace, name } = apiCertificateSecretRef;
   const scope = { namespace, fieldSelector: `metadata.name=${name}` };
   const informer = createInformer(secrets, { clusterApi, clock, random, logger, scope });
   informer.start(signal);
@@ -70,7 +70,7 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
   const shown: Shown = {};
   // Wait for the informer to sync, or it would appear that there is no custom certificate.
   await Promise.race([informer.synced, pause(clock, lookEveryMs, signal)]);
-  using changes = followChanges([informer, deps.clockChanges ?? []].flat(), clock);
+  using changes = createChangeWaiter([informer, deps.clockChanges ?? []].flat(), clock);
   while (!isAborted(signal)) {
     const isDone = await look(
       deps,
@@ -143,7 +143,7 @@ async function showCustom(
   const { identity, clock, logger } = context;
   const trustAnchor = async (anchor: { readonly anchorPem?: string }): Promise<void> => {
     const authorities = { clusterPems: identity.authority.trusted, ...anchor };
-    await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
+    await kubeconfig.edit<KubeconfigWithCas>((file) => withAuthorities(file, authorities));
   };
   if (secret === undefined) {
     if (shown.fingerprint !== undefined) logger.info({}, "serving the cluster's own certificate again");
@@ -186,12 +186,12 @@ async function renewAuthorityHere(
     if (certPem === authority.certPem) return true;
     // Write the CA file last: it marks the renewal as done, so a failure before then is retried in the next pass.
     const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
-    await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
+    await kubeconfig.edit<KubeconfigWithCas>((file) => withAuthorities(file, authorities));
     await replaceFile(dataDir.clusterCert, certPem, 0o644);
     const renewed = { certPem, keyPem: authority.keyPem };
     authority.take({ signing: renewed, shown: renewed });
     const shown = { name: config.name, certPem: await readFile(dataDir.memberCert, 'utf8') };
-    await showIdentity(apiServer, identity, shown, clock);
+    await serveTlsIdentity(apiServer, identity, shown, clock);
     const until = new X509Certificate(certPem).validToDate.toISOString();
     logger.info({ until }, "the cluster's CA certificate was renewed");
     return true;
@@ -210,10 +210,10 @@ async function renewOwn({ context, apiServer }: CertificatesDeps): Promise<numbe
   const { dataDir, identity, config, clock, logger } = context;
   const certificate = new X509Certificate(await readFile(dataDir.memberCert, 'utf8'));
   const expiresMs = certificate.validToDate.getTime();
-  if (!isRenewalDue(certificate.validFromDate.getTime(), expiresMs, earliestNow(clock))) return expiresMs;
-  const signed = { name: config.name, hosts: listHosts(certificate.toString()) };
-  const { certPem } = await signIdentity(dataDir, identity, signed, clock);
-  await showIdentity(apiServer, identity, { name: config.name, certPem }, clock);
+  if (!isRenewalDue(certificate.validFromDate.getTime(), expiresMs, nowLowerBound(clock))) return expiresMs;
+  const signed = { name: config.name, hosts: listSubjectAltNames(certificate.toString()) };
+  const { certPem } = await reissueMemberCertificates(dataDir, identity, signed, clock);
+  await serveTlsIdentity(apiServer, identity, { name: config.name, certPem }, clock);
   const { validToDate } = new X509Certificate(certPem);
   logger.info({ until: validToDate.toISOString() }, 'the certificate of this member was renewed');
   return validToDate.getTime();
@@ -224,8 +224,8 @@ async function renewUsers({ context, kubeconfig }: CertificatesDeps): Promise<vo
   const { identity, clock, logger } = context;
   const fields = { file: kubeconfig.path };
   try {
-    const isRenewed = await kubeconfig.edit<UsersFile>((file) =>
-      withRenewedUsers(file, identity.authority, earliestNow(clock)),
+    const isRenewed = await kubeconfig.edit<KubeconfigUsers>((file) =>
+      withRenewedClientCerts(file, identity.authority, nowLowerBound(clock)),
     );
     if (isRenewed) logger.info(fields, 'the certificate in the kubeconfig of this host was renewed');
   } catch (error) {

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps, type ConfigMap } from '../../api/builtin.ts';
-import { type Clock, earliestNow } from '../../base/clock.ts';
-import { authorityCertificateKey, authorityPlace, readSuccessor } from '../client/authority-certificate.ts';
+import { type Clock, nowLowerBound } from '../../base/clock.ts';
+import { authorityCertificateKey, renewedCaConfigMapRef, readRenewedCaCertificate } from '../client/authority-certificate.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 
@@ -25,7 +25,7 @@ export async function renewAuthority(
   deps: RenewAuthorityDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  if (!isDue(own.certPem, earliestNow(deps.clock))) return own.certPem;
+  if (!isDue(own.certPem, nowLowerBound(deps.clock))) return own.certPem;
   try {
     return await takeOrMake(own, deps, signal);
   } catch (error) {
@@ -40,9 +40,9 @@ async function takeOrMake(
   deps: RenewAuthorityDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  const nowMs = earliestNow(deps.clock);
-  const stored = await deps.clusterApi.get(configMaps, authorityPlace, signal);
-  const offered = readSuccessor(stored, own.certPem);
+  const nowMs = nowLowerBound(deps.clock);
+  const stored = await deps.clusterApi.get(configMaps, renewedCaConfigMapRef, signal);
+  const offered = readRenewedCaCertificate(stored, own.certPem);
   if (offered !== undefined && !isDue(offered, nowMs)) return offered;
   const certPem = await createAuthority(readAuthorityId(own.certPem), own.keyPem, nowMs);
   await publish(deps.clusterApi, stored, certPem, signal);
@@ -72,11 +72,11 @@ async function publish(
 ): Promise<void> {
   const data = { [authorityCertificateKey]: certPem };
   if (stored === undefined) {
-    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { ...authorityPlace }, data };
+    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { ...renewedCaConfigMapRef }, data };
     await clusterApi.create(configMaps, object, signal);
     return;
   }
   const { resourceVersion } = stored.metadata;
   const patch = { metadata: { resourceVersion }, data };
-  await clusterApi.mergePatch(configMaps, authorityPlace, patch, {}, signal);
+  await clusterApi.mergePatch(configMaps, renewedCaConfigMapRef, patch, {}, signal);
 }

@@ -6,7 +6,7 @@ import { isIssuedBy } from '../pki/is-member-of.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 
 /** The users of a kubeconfig file. Other fields are preserved. */
-export interface UsersFile {
+export interface KubeconfigUsers {
   readonly users?: readonly NamedUser[];
 }
 
@@ -28,7 +28,7 @@ export interface SigningAuthority extends KeyedCertificate {
  * Returns the file with its client certificates reissued for the same keys, if they are due or the signing CA has changed.
  * Certificates of an Identity are left alone, because users issue and revoke those. Returns undefined if nothing changes.
  */
-export async function withRenewedUsers<T extends UsersFile>(
+export async function withRenewedClientCerts<T extends KubeconfigUsers>(
   file: T,
   authority: SigningAuthority,
   nowMs: number,

@@ -4,7 +4,7 @@ import { systemNamespace } from '../../api/names.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 /** The Secret with the custom API certificate. It is a standard TLS Secret, so other tools can write it too. */
-export const apiCertificatePlace = { namespace: systemNamespace, name: 'api-certificate' } as const;
+export const apiCertificateSecretRef = { namespace: systemNamespace, name: 'api-certificate' } as const;
 
 const secretType = 'kubernetes.io/tls';
 
@@ -17,7 +17,7 @@ export function buildApiCertificateSecret({ certPem, keyPem }: CertificateFiles)
   return {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { ...apiCertificatePlace },
+    metadata: { ...apiCertificateSecretRef },
     type: secretType,
     data: { 'tls.crt': encodeSecretText(certPem), 'tls.key': encodeSecretText(keyPem) },
   };
@@ -29,12 +29,12 @@ export async function storeApiCertificate(
   signal: AbortSignal,
 ): Promise<void> {
   const secret = buildApiCertificateSecret(files);
-  if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
+  if ((await clusterApi.get(secrets, apiCertificateSecretRef, signal)) === undefined) {
     await clusterApi.create(secrets, secret, signal);
     return;
   }
   const { type, data } = secret;
-  await clusterApi.mergePatch(secrets, apiCertificatePlace, { type, data }, {}, signal);
+  await clusterApi.mergePatch(secrets, apiCertificateSecretRef, { type, data }, {}, signal);
 }
 
 /** Missing keys become empty strings, which `readCertificateChain` then reports as invalid. */

@@ -1,4 +1,4 @@
-import { authorityPath, type AuthorityAnswer } from '../../api/cluster/authority.ts';
+import { authorityPath, type CaResponse } from '../../api/cluster/authority.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
@@ -15,10 +15,10 @@ export async function fetchAuthorities(
   endpoint: ApiEndpoint,
   clock: Clock,
   signal: AbortSignal,
-): Promise<AuthorityAnswer | undefined> {
+): Promise<CaResponse | undefined> {
   using connection = openApiConnection(endpoint);
   const send = createRequester({ connection, server: endpoint.server, clock, deadlineMs });
-  return await send<AuthorityAnswer>({ method: 'GET', path: authorityPath }, signal).catch(
+  return await send<CaResponse>({ method: 'GET', path: authorityPath }, signal).catch(
     ignoreReasons('NotFound', 'Forbidden'),
   );
 }
@@ -34,7 +34,7 @@ export async function fetchSigningAuthority(
 }
 
 /** Returns the CA bundle for a new kubeconfig: the cluster's current CAs, plus any others that the caller trusts. */
-export async function fetchTrusted(
+export async function fetchTrustedCaBundle(
   endpoint: ApiEndpoint,
   clock: Clock,
   signal: AbortSignal,

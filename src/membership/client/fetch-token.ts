@@ -3,10 +3,10 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { pause } from '../../runtime/backoff.ts';
-import { signOwnCertificate } from '../pki/certificates.ts';
+import { createSelfSignedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem } from '../pki/keys.ts';
 import { fetchAuthority } from './inspect-member.ts';
-import { tryMember } from './post-to-member.ts';
+import { tryPostToMember } from './post-to-member.ts';
 
 export const trustPath = '/muster/v1/trust';
 
@@ -50,13 +50,13 @@ export async function fetchToken(
     );
   }
   const keyPem = createPrivateKeyPem();
-  const certPem = await signOwnCertificate(keyPem, name, clock.now());
+  const certPem = await createSelfSignedCertificate(keyPem, name, clock.now());
   const credentials = { authorities: [caPem], certPem, keyPem };
   const content: TrustRequest = { name, password };
   let address = addressOfMember;
   let problem = 'no member responded';
   while (!signal.aborted) {
-    const reply = await tryMember({ address, path: trustPath, content }, credentials, limits, signal);
+    const reply = await tryPostToMember({ address, path: trustPath, content }, credentials, limits, signal);
     if (reply.code === 200) return (reply.body as unknown as TrustAnswer).token; // sent by a member that matches the fingerprint
     problem = reply.message;
     if (reply.leaderAddress !== undefined && reply.leaderAddress !== address) {

@@ -6,7 +6,7 @@ import { createDeadline, DeadlineError } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { readVersion } from '../../base/release-root.ts';
-import { signOwnCertificate } from '../pki/certificates.ts';
+import { createSelfSignedCertificate } from '../pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../pki/keys.ts';
 import { fetchAuthority } from './inspect-member.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type JoinRequest,
   type MemberConfigEntry,
   type MemberConfigQuestion,
-  type QuestionsAnswer,
+  type JoinQuestionsResponse,
 } from './join-protocol.ts';
 import { postToMember, type MemberCredentials } from './post-to-member.ts';
 
@@ -44,7 +44,7 @@ export async function findReachableMember(host: JoiningHost, signal: AbortSignal
   const { token, address, keyPem, version, featureLevels, memberConfig = [], clock } = host;
   const { serverName: name, secret } = token;
   const { memberAddress, caPem } = await findMember(host, signal);
-  const certPem = await signOwnCertificate(keyPem, name, clock.now());
+  const certPem = await createSelfSignedCertificate(keyPem, name, clock.now());
   const own = { name, secret, address, publicKey: publicKeyPemOf(keyPem), version, featureLevels };
   return {
     memberAddress,
@@ -53,7 +53,7 @@ export async function findReachableMember(host: JoiningHost, signal: AbortSignal
   };
 }
 
-export interface AskingHost extends Pick<JoiningHost, 'address' | 'report' | 'token'> {
+export interface MemberConfigRequester extends Pick<JoiningHost, 'address' | 'report' | 'token'> {
   /** The key from an interrupted join, if any. A token that was already presented accepts only that key. */
   readonly keyPem: string | undefined;
 }
@@ -62,8 +62,8 @@ const questionsMs = 60_000;
 const questionLimits = { connectMs: 5_000, replyMs: 30_000 };
 
 /** Fetches the member-specific settings that this host may set when it joins. Read-only, and any member can answer. */
-export async function lookUpQuestions(
-  { keyPem = createPrivateKeyPem(), ...asking }: AskingHost,
+export async function fetchMemberConfigQuestions(
+  { keyPem = createPrivateKeyPem(), ...asking }: MemberConfigRequester,
   clock: Clock,
 ): Promise<readonly MemberConfigQuestion[]> {
   using deadline = createDeadline(clock, questionsMs, 'fetching the member-specific settings');
@@ -73,7 +73,7 @@ export async function lookUpQuestions(
   const { memberAddress, credentials, request: content } = await findReachableMember(host, signal);
   const question = { address: memberAddress, path: joinQuestionsPath, content };
   const { code, body, message } = await postToMember(question, credentials, questionLimits, signal);
-  if (code === 200) return (body as unknown as QuestionsAnswer).questions; // sent by a member that matches the token's fingerprint
+  if (code === 200) return (body as unknown as JoinQuestionsResponse).questions; // sent by a member that matches the token's fingerprint
   throw explainRefusal(host, message);
 }
 

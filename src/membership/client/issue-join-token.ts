@@ -17,7 +17,7 @@ import { fingerprintOf } from '../pki/keys.ts';
 import {
   buildJoinTokenSecret,
   hashJoinSecret,
-  isOfAuthority,
+  isTokenIssuedUnderCa,
   nameJoinTokenSecret,
   parseJoinTokenSecret,
 } from './join-token-secret.ts';
@@ -107,7 +107,7 @@ export async function ensureJoinToken(
   const token = stored === undefined ? undefined : parseJoinTokenSecret(stored);
   const isGood =
     token !== undefined &&
-    isOfAuthority(token, deps.caPem) &&
+    isTokenIssuedUnderCa(token, deps.caPem) &&
     (token.expiresAt === '' || Date.parse(token.expiresAt) > deps.clock.now());
   if (!isGood)
     await issueJoinToken(deps, memberName, signal, { isKept: true, isFirst: stored === undefined });

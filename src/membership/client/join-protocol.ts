@@ -36,7 +36,7 @@ export interface MemberConfigQuestion extends MemberConfigEntry {
   readonly description: string;
 }
 
-export interface QuestionsAnswer {
+export interface JoinQuestionsResponse {
   readonly questions: readonly MemberConfigQuestion[];
 }
 

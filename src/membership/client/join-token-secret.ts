@@ -65,7 +65,7 @@ export function parseJoinTokenSecret({ type, data = {} }: Secret): StoredJoinTok
 }
 
 /** A CA rotation revokes the tokens issued before it, because a holder of the old key may have read them. */
-export function isOfAuthority(
+export function isTokenIssuedUnderCa(
   { authoritySha256 }: Pick<StoredJoinToken, 'authoritySha256'>,
   certPem: string,
 ): boolean {

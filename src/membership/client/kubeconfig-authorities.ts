@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { KubeconfigFile } from './member-contexts.ts';
 
 /** The trusted CAs of a kubeconfig file. Other fields are preserved. */
-export interface TrustingKubeconfig extends Omit<KubeconfigFile, 'contexts'> {
+export interface KubeconfigWithCas extends Omit<KubeconfigFile, 'contexts'> {
   readonly contexts?: readonly { readonly name: string; readonly context: { readonly cluster: string } }[];
 }
 
@@ -21,7 +21,7 @@ const certificatePattern = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFIC
  * Returns the file with these CAs in every cluster entry that shares the current context's CA, or undefined if nothing
  * changes. The cluster's own CAs come first, because join tokens name the first one.
  */
-export function withAuthorities<T extends TrustingKubeconfig>(
+export function withAuthorities<T extends KubeconfigWithCas>(
   file: T,
   authorities: Authorities,
 ): T | undefined {
@@ -66,7 +66,7 @@ function isSameSubject(pem: string, other: string): boolean {
 }
 
 /** Returns the base64 CA bundle of the current context's cluster. */
-function findAuthorities(file: TrustingKubeconfig): string | undefined {
+function findAuthorities(file: KubeconfigWithCas): string | undefined {
   const { clusters = [], contexts = [] } = file;
   const current = contexts.find(({ name }) => name === file['current-context'])?.context.cluster;
   return clusters.find(({ name }) => name === current)?.cluster['certificate-authority-data'];

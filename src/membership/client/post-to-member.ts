@@ -44,12 +44,12 @@ export interface MemberReply {
 }
 
 /** The body of a follower's 307 response. */
-export interface Elsewhere {
+export interface LeaderRedirectBody {
   readonly leaderAddress: string;
 }
 
 /** Like `postToMember`, but returns a connection failure as a 503 reply. For callers that retry. */
-export async function tryMember(...sent: Parameters<typeof postToMember>): Promise<MemberReply> {
+export async function tryPostToMember(...sent: Parameters<typeof postToMember>): Promise<MemberReply> {
   try {
     return await postToMember(...sent);
   } catch (error) {

@@ -1,5 +1,5 @@
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { buildTrustPasswordSecret, isTrustPassword, trustPasswordPlace } from './trust-password.ts';
+import { buildTrustPasswordSecret, isTrustPassword, trustPasswordSecretRef } from './trust-password.ts';
 import { secrets } from '../../api/builtin.ts';
 
 /** Sets the password with which hosts can join. As in LXD, an empty one disables joining by password. */
@@ -8,10 +8,10 @@ export async function storeTrustPassword(
   password: string,
   signal: AbortSignal,
 ): Promise<'changed' | 'created' | 'deleted' | 'unchanged'> {
-  const stored = await clusterApi.get(secrets, trustPasswordPlace, signal);
+  const stored = await clusterApi.get(secrets, trustPasswordSecretRef, signal);
   if (password === '') {
     if (stored === undefined) return 'unchanged';
-    await clusterApi.delete(secrets, trustPasswordPlace, {}, signal);
+    await clusterApi.delete(secrets, trustPasswordSecretRef, {}, signal);
     return 'deleted';
   }
   if (await isTrustPassword(stored, password)) return 'unchanged';
@@ -21,6 +21,6 @@ export async function storeTrustPassword(
     return 'created';
   }
   const { type, data } = secret;
-  await clusterApi.mergePatch(secrets, trustPasswordPlace, { type, data }, {}, signal);
+  await clusterApi.mergePatch(secrets, trustPasswordSecretRef, { type, data }, {}, signal);
   return 'changed';
 }

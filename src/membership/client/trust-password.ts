@@ -4,7 +4,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { scrypt } from '../../base/scrypt.ts';
 
 /** The Secret that holds the hash of the trust password. */
-export const trustPasswordPlace = { namespace: systemNamespace, name: 'trust-password' } as const;
+export const trustPasswordSecretRef = { namespace: systemNamespace, name: 'trust-password' } as const;
 
 const secretType = 'muster.dev/trust-password';
 const saltBytes = 32;
@@ -30,7 +30,7 @@ export async function buildTrustPasswordSecret(password: string): Promise<Secret
   return {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { ...trustPasswordPlace },
+    metadata: { ...trustPasswordSecretRef },
     type: secretType,
     data: { scrypt: Buffer.from(text).toString('base64') },
   };

@@ -5,7 +5,7 @@ import type { Peer } from '../../consensus/membership/membership.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
@@ -33,7 +33,7 @@ const retryMs = 1_000;
 /** Compares the host's clock with the other members', reports the result, and records the time for the next start. */
 export async function watchClock(deps: ReportDeps, signal: AbortSignal): Promise<void> {
   const { clock, dataDir, logger, clockReferences } = deps;
-  using changes = followChanges([clock], clock);
+  using changes = createChangeWaiter([clock], clock);
   const file = { isWritten: existsSync(clockFileOf(dataDir)) };
   while (!isAborted(signal)) {
     if (file.isWritten && !existsSync(clockFileOf(dataDir)) && clock.read().trust === 'unconfirmed')

@@ -6,7 +6,7 @@ import { asObject, parseJson } from '../../base/json-object.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { type ClockRecord, expectTime } from './judge-clock.ts';
+import { type ClockRecord, estimateTimeAtStartup } from './judge-clock.ts';
 import { MemberClock } from './member-clock.ts';
 
 /** What a member compares its host's clock with. The simulation in `test/histories` replaces them. */
@@ -38,7 +38,7 @@ export async function openMemberClock(
   const isValid = typeof timeMs === 'number' && typeof bootId === 'string' && typeof uptimeMs === 'number';
   return new MemberClock(
     host,
-    expectTime(isValid ? { timeMs, bootId, uptimeMs } : undefined, {
+    estimateTimeAtStartup(isValid ? { timeMs, bootId, uptimeMs } : undefined, {
       ...(await readBoot()),
       timeMs: host.now(),
     }),

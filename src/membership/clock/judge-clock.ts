@@ -11,7 +11,7 @@ export interface ClockRecord {
 }
 
 /** Returns the time that a starting member can account for. That is its host's, unless the clock has jumped since the record. */
-export function expectTime(record: ClockRecord | undefined, host: ClockRecord): number {
+export function estimateTimeAtStartup(record: ClockRecord | undefined, host: ClockRecord): number {
   if (record === undefined) return host.timeMs;
   const isSameBoot = record.bootId === host.bootId;
   const expectedMs = record.timeMs + host.uptimeMs - (isSameBoot ? record.uptimeMs : 0);

@@ -5,7 +5,7 @@ import { toleranceMs } from './judge-clock.ts';
  * - `trusted`: the host's clock is used.
  * - `unchecked`: it has just jumped, and the expected time is used until the other members have been asked.
  * - `outvoted`: the majority's time is used.
- * - `unconfirmed`: nothing confirms or refutes the jump. The host's clock is used, except by `earliestNow` and `latestNow`.
+ * - `unconfirmed`: nothing confirms or refutes the jump. The host's clock is used, except by `nowLowerBound` and `nowUpperBound`.
  */
 export type ClockTrust = 'outvoted' | 'trusted' | 'unchecked' | 'unconfirmed';
 

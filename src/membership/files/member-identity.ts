@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
 import { readRotationFile } from '../authority/rotation-file.ts';
-import { holdAuthority, stateIn, type HeldAuthority } from '../authority/held-authority.ts';
+import { createCurrentCaHolder, caStateInRotation, type CurrentCaHolder } from '../authority/current-ca-holder.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../runtime/backoff.ts';
@@ -14,7 +14,7 @@ import { pinOfKey } from '../pki/keys.ts';
 
 /** The keys and certificates of the data directory, verified to match. */
 export interface MemberIdentity {
-  readonly authority: HeldAuthority;
+  readonly authority: CurrentCaHolder;
   readonly member: KeyedCertificate;
   /** The controller certificate, for the same key. */
   readonly controller: KeyedCertificate;
@@ -54,7 +54,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
       throw new Error(`${clusterKey} is not the key of ${clusterCert}`);
     }
     return {
-      authority: holdAuthority(isSettled ? { signing: own, shown: own } : stateIn(exchange)),
+      authority: createCurrentCaHolder(isSettled ? { signing: own, shown: own } : caStateInRotation(exchange)),
       member: { certPem, keyPem },
       controller: { certPem: await read(controllerCert), keyPem },
       publicKeySha256: pinOfKey(certificate.publicKey),

@@ -4,8 +4,8 @@ import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { writeRotationFile } from '../authority/rotation-file.ts';
-import type { OpenRotation } from '../authority/rotation-record.ts';
-import { holdAuthority, stateIn } from '../authority/held-authority.ts';
+import type { UnfinishedRotation } from '../authority/rotation-record.ts';
+import { createCurrentCaHolder, caStateInRotation } from '../authority/current-ca-holder.ts';
 import { writeConfig, type MemberConfig } from './config.ts';
 import { listMemberFiles, type DataDir } from './data-dir.ts';
 import {
@@ -21,7 +21,7 @@ export interface NewMember {
   readonly authority: KeyedCertificate;
   readonly member: KeyedCertificate;
   /** The CA rotation in progress when the member joins. */
-  readonly exchange?: OpenRotation;
+  readonly exchange?: UnfinishedRotation;
 }
 
 interface AdminKubeconfig {
@@ -37,7 +37,7 @@ interface AdminKubeconfig {
  */
 export async function writeMember(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
   const { config, authority, member, exchange } = newMember;
-  const trusted = exchange === undefined ? [authority.certPem] : holdAuthority(stateIn(exchange)).trusted;
+  const trusted = exchange === undefined ? [authority.certPem] : createCurrentCaHolder(caStateInRotation(exchange)).trusted;
   await replaceFile(dataDir.clusterCert, authority.certPem, 0o644);
   await replaceFile(dataDir.clusterKey, authority.keyPem, 0o600);
   if (exchange !== undefined) await writeRotationFile(dataDir, exchange);

@@ -48,7 +48,7 @@ async function createMissingMembers(
 }
 
 /** Creates the pool "local" from the options of `musterd init`. The default manifests are applied later and keep it. */
-export async function createGivenPool(
+export async function createPoolFromInitOptions(
   clusterApi: Pick<ClusterApi, 'create' | 'get'>,
   { dataDir, logger }: { readonly dataDir: DataDir; readonly logger: Logger },
   signal: AbortSignal,

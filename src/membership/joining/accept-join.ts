@@ -4,21 +4,21 @@ import { isWitness } from '../../api/cluster/witness.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { musterApiVersion } from '../../api/meta.ts';
-import { type Clock, earliestNow } from '../../base/clock.ts';
+import { type Clock, nowLowerBound } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import { createNodeId } from '../../consensus/membership/peer-entry.ts';
-import { withFirst } from '../../consensus/membership/peers-file.ts';
+import { movePeersToFront } from '../../consensus/membership/peers-file.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import type { HeldAuthority } from '../authority/held-authority.ts';
+import type { CurrentCaHolder } from '../authority/current-ca-holder.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
-import { findUnknownName, type NameResolver } from '../addresses/resolve-names.ts';
+import { findDnsResolutionProblem, type NameResolver } from '../addresses/resolve-names.ts';
 import type { StoredJoinToken } from '../client/join-token-secret.ts';
 import { signMemberCertificate, type KeyedCertificate } from '../pki/certificates.ts';
 import { parsePublicKey, pinOfKey } from '../pki/keys.ts';
 import { applyMemberConfig, checkMemberConfig, readMemberConfigTargets } from './apply-member-config.ts';
-import { parseJoinRequest, type JoinRequest, type QuestionsAnswer } from '../client/join-protocol.ts';
+import { parseJoinRequest, type JoinRequest, type JoinQuestionsResponse } from '../client/join-protocol.ts';
 import type { JoinAnswer } from './join-cluster.ts';
 import { listQuestions } from './member-config.ts';
 import { claimToken, findToken } from './token-claim.ts';
@@ -28,7 +28,7 @@ export interface AcceptJoinDeps {
   readonly membership: Pick<Membership, 'add' | 'peers' | 'wasRemoved'>;
   readonly clusterId: string;
   readonly memberName: string;
-  readonly authority: KeyedCertificate & Partial<Pick<HeldAuthority, 'exchange'>>;
+  readonly authority: KeyedCertificate & Partial<Pick<CurrentCaHolder, 'exchange'>>;
   readonly version: string;
   readonly resolveNames: NameResolver;
   readonly clock: Clock;
@@ -74,19 +74,19 @@ export async function acceptJoin(
     id: peer.id,
     authority,
     ...(exchange === undefined ? {} : { exchange }),
-    certPem: await signMemberCertificate(authority, certificate, earliestNow(deps.clock)),
+    certPem: await signMemberCertificate(authority, certificate, nowLowerBound(deps.clock)),
     // The new member asks the first peer first. Other members may not know its key yet.
-    peers: withFirst(deps.membership.peers.list(), ({ name }) => name === deps.memberName),
+    peers: movePeersToFront(deps.membership.peers.list(), ({ name }) => name === deps.memberName),
   };
 }
 
 /** Returns the member-specific settings that a host with a valid token may choose. Changes nothing. */
-export async function answerQuestions(
+export async function serveMemberConfigQuestions(
   deps: Pick<AcceptJoinDeps, 'authority' | 'clusterApi' | 'memberName'>,
   body: unknown,
   provenKeySha256: string | undefined,
   signal: AbortSignal,
-): Promise<QuestionsAnswer> {
+): Promise<JoinQuestionsResponse> {
   const request = parseJoinRequest(body);
   if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
@@ -161,7 +161,7 @@ function checkRequest(
 }
 
 async function checkName({ resolveNames }: AcceptJoinDeps, { address }: JoinRequest): Promise<void> {
-  const problem = await findUnknownName(resolveNames, address);
+  const problem = await findDnsResolutionProblem(resolveNames, address);
   if (problem === undefined) return;
   throw apiError('BadRequest', `other members cannot connect to ${address}: ${problem} on the leader`);
 }

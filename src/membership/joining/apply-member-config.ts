@@ -4,8 +4,8 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { MemberConfigEntry } from '../client/join-protocol.ts';
 import {
   findMemberConfigProblem,
-  networkMembersWith,
-  poolMembersWith,
+  networkMembersWithConfig,
+  poolMembersWithConfig,
   type MemberConfigTargets,
 } from './member-config.ts';
 
@@ -74,14 +74,14 @@ async function patchTargets(
   const options = { fieldManager, ...(isDryRun === undefined ? {} : { isDryRun }) };
   const targets = await readMemberConfigTargets(clusterApi, signal);
   for (const pool of targets.pools) {
-    const members = poolMembersWith(pool, member, entries);
+    const members = poolMembersWithConfig(pool, member, entries);
     if (members === undefined) continue;
     const { name, resourceVersion } = pool.metadata;
     const patch = { metadata: { resourceVersion }, spec: { members } };
     await clusterApi.mergePatch(storagePools, { name }, patch, options, signal);
   }
   for (const network of targets.networks) {
-    const members = networkMembersWith(network, member, entries);
+    const members = networkMembersWithConfig(network, member, entries);
     if (members === undefined) continue;
     const { name, resourceVersion } = network.metadata;
     const patch = { metadata: { resourceVersion }, spec: { members } };

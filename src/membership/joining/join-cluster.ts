@@ -2,10 +2,10 @@ import { createDeadline } from '../../base/deadline.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { pause } from '../../runtime/backoff.ts';
-import type { OpenRotation } from '../authority/rotation-record.ts';
+import type { UnfinishedRotation } from '../authority/rotation-record.ts';
 import { findReachableMember, explainRefusal, type JoiningHost } from '../client/find-reachable-member.ts';
 import { joinPath } from '../client/join-protocol.ts';
-import { tryMember } from '../client/post-to-member.ts';
+import { tryPostToMember } from '../client/post-to-member.ts';
 
 export interface JoinAnswer {
   readonly clusterId: string;
@@ -14,7 +14,7 @@ export interface JoinAnswer {
   /** The cluster's CA. Every member holds its key. */
   readonly authority: { readonly certPem: string; readonly keyPem: string };
   /** During a rotation, both CAs. */
-  readonly exchange?: OpenRotation;
+  readonly exchange?: UnfinishedRotation;
   readonly certPem: string;
   /** All members, including the new one. */
   readonly peers: readonly Peer[];
@@ -50,7 +50,7 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
   for (let tries = 1; !signal.aborted; tries += 1) {
     const limits = { connectMs: Math.min(connectMs * tries, longestConnectMs), replyMs };
     const sent = { address, path: joinPath, content };
-    const { code, body, message, leaderAddress } = await tryMember(sent, credentials, limits, signal);
+    const { code, body, message, leaderAddress } = await tryPostToMember(sent, credentials, limits, signal);
     if (code === 200) return body as unknown as JoinAnswer; // sent by a member that matches the token's fingerprint
     if (code < 500 && code !== 429 && code !== 307) throw explainRefusal(options, message);
     if (leaderAddress === undefined) {

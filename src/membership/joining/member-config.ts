@@ -63,7 +63,7 @@ export function findMemberConfigProblem(
 }
 
 /** Returns the pool's `spec.members` with the entries applied for `member`, or undefined if no entry concerns this pool. */
-export function poolMembersWith(
+export function poolMembersWithConfig(
   { metadata, spec }: StoragePool,
   member: string,
   entries: readonly MemberConfigEntry[],
@@ -78,7 +78,7 @@ export function poolMembersWith(
   });
 }
 
-export function networkMembersWith(
+export function networkMembersWithConfig(
   { metadata, spec }: Network,
   member: string,
   entries: readonly MemberConfigEntry[],

@@ -1,10 +1,10 @@
 import { secrets } from '../../api/builtin.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { type Clock, earliestNow } from '../../base/clock.ts';
+import { type Clock, nowLowerBound } from '../../base/clock.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import {
-  isOfAuthority,
+  isTokenIssuedUnderCa,
   joinTokenLabel,
   parseJoinTokenSecret,
   type StoredJoinToken,
@@ -29,7 +29,7 @@ export function sweepTokens(
   const isDone = ({ claimedBy, memberName }: StoredJoinToken): boolean =>
     claimedBy !== undefined && hasArrived(memberName);
   const isRevoked = (token: StoredJoinToken): boolean =>
-    isExpired(token, earliestNow(clock)) || !isOfAuthority(token, authority.certPem);
+    isExpired(token, nowLowerBound(clock)) || !isTokenIssuedUnderCa(token, authority.certPem);
   return deleteTokens(clusterApi, (token) => isDone(token) || isRevoked(token), signal);
 }
 

@@ -6,7 +6,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import {
   buildJoinTokenSecret,
   hashJoinSecret,
-  isOfAuthority,
+  isTokenIssuedUnderCa,
   nameJoinTokenSecret,
   parseJoinTokenSecret,
   type StoredJoinToken,
@@ -45,7 +45,7 @@ export async function findToken(
   if (stored === undefined || token === undefined || !isRight || token.memberName !== presented.name) {
     throw refuse(presented.name, 'it was already used, was replaced by a newer one, or never existed');
   }
-  if (!isOfAuthority(token, authority.certPem)) {
+  if (!isTokenIssuedUnderCa(token, authority.certPem)) {
     throw refuse(presented.name, "the cluster's CA was rotated after it was created");
   }
   if (token.claimedBy !== undefined && token.claimedBy !== presented.publicKeySha256) {

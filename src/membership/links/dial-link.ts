@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
-import type { LinkPeer, PublicSite } from '../../api/link/link-secrets.ts';
+import type { LinkPeer, PublicSiteTrust } from '../../api/link/link-secrets.ts';
 import { memberServerName } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -37,14 +37,14 @@ const headStartMs = 300;
 // TCP keepalive, to detect that the host behind an idle connection was powered off.
 const keepAliveMs = 15_000;
 
-export function trustPeer(
+export function buildPeerLinkTrust(
   { serverName, fingerprint }: Omit<LinkPeer, 'addresses'>,
   context: SecureContext | undefined,
 ): LinkTrust {
   return { serverName, context, isPeer: ({ publicKey }) => pinOfKey(publicKey) === fingerprint };
 }
 
-export function trustSite({ authorities, memberKeys }: PublicSite): LinkTrust {
+export function buildPublicLinkTrust({ authorities, memberKeys }: PublicSiteTrust): LinkTrust {
   const isPeer = isMemberOf({
     authorities: () => authorities,
     isKnownKey: (key) => memberKeys.includes(key),

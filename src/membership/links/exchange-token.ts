@@ -4,26 +4,26 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
 import { buildLinkTokenSecret, readLinkTokenSecret } from '../../api/link/link-secrets.ts';
 import {
-  isAnswering,
+  acceptsInboundRequests,
   linkServerName,
-  linkTokenPlace,
+  linkTokenSecretName,
   linkTypeOf,
   parseLinkServerName,
 } from '../../api/link/link.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
-import type { Pending } from '../../reconcilers/clusterlink/link-status.ts';
+import type { PendingLink } from '../../reconcilers/clusterlink/link-status.ts';
 import { decodeLinkToken, encodeLinkToken, type LinkToken } from '../client/link-token.ts';
 import { pinOfKey } from '../pki/keys.ts';
-import { askMember } from './ask-member.ts';
-import { trustPeer } from './dial-link.ts';
-import type { LinkPass } from './link-pass.ts';
-import { linkPath, tokenEndMs, type Activation } from './link-protocol.ts';
+import { requestLinkedMember } from './request-linked-member.ts';
+import { buildPeerLinkTrust } from './dial-link.ts';
+import type { LinkReconcileContext } from './link-reconcile-context.ts';
+import { linkPath, tokenExpiryMs, type RedeemLinkTokenRequest } from './link-protocol.ts';
 
 /** Publishes the link token in a Secret, and keeps its addresses current until it expires. */
-export async function offerToken(pass: LinkPass): Promise<Pending> {
+export async function publishLinkToken(pass: LinkReconcileContext): Promise<PendingLink> {
   const { link, clusterApi, ownAddresses: addresses, clock, signal } = pass;
-  const endMs = tokenEndMs(link);
+  const endMs = tokenExpiryMs(link);
   const expiresAt = formatTimestamp(endMs);
   if (clock.now() >= endMs) {
     await removeToken(pass);
@@ -39,7 +39,7 @@ export async function offerToken(pass: LinkPass): Promise<Pending> {
     secret,
     expiresAt,
   });
-  const place = linkTokenPlace(link.metadata.name);
+  const place = linkTokenSecretName(link.metadata.name);
   if (readLinkTokenSecret(await clusterApi.get(secrets, place, signal)) !== token) {
     await clusterApi.apply(
       secrets,
@@ -56,7 +56,7 @@ export async function offerToken(pass: LinkPass): Promise<Pending> {
  * Redeems the token in the Secret `name`. Returns undefined once the other cluster has accepted it. Until then, nothing
  * from the token is stored or trusted.
  */
-export async function takeToken(pass: LinkPass, name: string): Promise<Pending | undefined> {
+export async function redeemLinkToken(pass: LinkReconcileContext, name: string): Promise<PendingLink | undefined> {
   const { clusterApi, signal } = pass;
   const text = readLinkTokenSecret(
     await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal),
@@ -74,17 +74,17 @@ export async function takeToken(pass: LinkPass, name: string): Promise<Pending |
   return activate(pass, token);
 }
 
-async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | undefined> {
+async function activate(pass: LinkReconcileContext, token: LinkToken): Promise<PendingLink | undefined> {
   const { link, ownAddresses, clock, signal } = pass;
   const { serverName, fingerprint, secret } = token;
-  const trust = trustPeer(token, buildLinkContext(pass.record()));
-  const addresses = isAnswering(link) ? ownAddresses : [];
-  const content: Activation = { secret, type: linkTypeOf(link), serverName: linkServerName(link), addresses };
+  const trust = buildPeerLinkTrust(token, buildLinkContext(pass.record()));
+  const addresses = acceptsInboundRequests(link) ? ownAddresses : [];
+  const content: RedeemLinkTokenRequest = { secret, type: linkTypeOf(link), serverName: linkServerName(link), addresses };
   // Ask in parallel, so that a hung member delays no other. The other cluster accepts repeated requests from the same key.
   const replies = await Promise.all(
     (link.spec.addresses ?? token.addresses).map(async (address) => ({
       address,
-      ...(await askMember({ address, path: linkPath, content }, trust, clock, signal)),
+      ...(await requestLinkedMember({ address, path: linkPath, content }, trust, clock, signal)),
     })),
   );
   const failures = replies.filter((reply) => reply.kind !== 'answered');
@@ -107,13 +107,13 @@ async function activate(pass: LinkPass, token: LinkToken): Promise<Pending | und
 }
 
 /** Deletes the token's Secret if the link owns it. A Secret that a user created is kept. */
-export async function removeToken({ link, clusterApi, signal }: LinkPass): Promise<void> {
-  const place = linkTokenPlace(link.metadata.name);
+export async function removeToken({ link, clusterApi, signal }: LinkReconcileContext): Promise<void> {
+  const place = linkTokenSecretName(link.metadata.name);
   const { uid, ownerReferences = [] } = (await clusterApi.get(secrets, place, signal))?.metadata ?? {};
   if (uid === undefined || !ownerReferences.some((owner) => owner.uid === link.metadata.uid)) return;
   await clusterApi.delete(secrets, place, { uid }, signal);
 }
 
-function pending(reason: Pending['reason'], message: string): Pending {
+function pending(reason: PendingLink['reason'], message: string): PendingLink {
   return { kind: 'pending', reason, message };
 }

@@ -10,7 +10,7 @@ import { maxLinkAddresses } from '../client/link-token.ts';
 export const linkPath = '/muster/v1/link';
 
 /** The request that redeems a link token. The caller's key is that of the connection. */
-export interface Activation {
+export interface RedeemLinkTokenRequest {
   readonly secret: string;
   readonly type: LinkType;
   readonly serverName: string;
@@ -30,6 +30,6 @@ export function listOwnAddresses(members: readonly Member[]): readonly string[] 
   return [...new Set(joined.map(clientAddressOf))].toSorted().slice(0, maxLinkAddresses);
 }
 
-export function tokenEndMs({ metadata, spec }: ClusterLink): number {
+export function tokenExpiryMs({ metadata, spec }: ClusterLink): number {
   return addDuration(Date.parse(metadata.creationTimestamp ?? ''), spec.tokenExpiry ?? '15d') ?? 0;
 }

@@ -9,8 +9,8 @@ import type { KnownLink, Links } from '../../apiserver/authn/links.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { dialAny, trustPeer, trustSite, type LinkTrust } from './dial-link.ts';
-import { passOn } from './pass-on.ts';
+import { dialAny, buildPeerLinkTrust, buildPublicLinkTrust, type LinkTrust } from './dial-link.ts';
+import { proxyToLinkedCluster } from './proxy-to-linked-cluster.ts';
 
 interface Way {
   readonly trust: LinkTrust;
@@ -63,7 +63,7 @@ export function createLinkProxy(links: Links, clock: Clock): Disposable & Stream
       const line = lines.get(name) ?? openLine(uid, () => findWay(name, links.find(name)), clock);
       lines.set(name, line);
       const signal = AbortSignal.any([asked.signal, line.revoked.signal]);
-      await passOn({ ...asked, signal }, { name, agent: line.agent, preferred: addresses[0] ?? '' });
+      await proxyToLinkedCluster({ ...asked, signal }, { name, agent: line.agent, preferred: addresses[0] ?? '' });
     },
     [Symbol.dispose]() {
       unsubscribe();
@@ -90,7 +90,7 @@ function findWay(name: string, known: KnownLink | undefined): Way {
     );
   }
   const isConfirmed = site !== undefined && site.confirmed === link.spec.fingerprint;
-  const trust = isConfirmed ? trustSite(site) : peer && trustPeer(peer, known.context());
+  const trust = isConfirmed ? buildPublicLinkTrust(site) : peer && buildPeerLinkTrust(peer, known.context());
   if (trust === undefined) throw pending();
   const active = new Set(
     link.status?.members?.filter(({ state }) => state === 'Active').map(({ address }) => address),

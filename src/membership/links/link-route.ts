@@ -3,12 +3,12 @@ import { secrets } from '../../api/builtin.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { members } from '../../api/generated/resources.ts';
-import { startsPath } from '../../api/link/failover.ts';
-import { buildLinkRecordSecret, linkRecordPlace, readLinkRecord } from '../../api/link/link-secrets.ts';
+import { startPermissionPath } from '../../api/link/failover.ts';
+import { buildLinkRecordSecret, linkRecordSecretName, readLinkRecord } from '../../api/link/link-secrets.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
-import { readProvenKey, serverNameOf, type Links } from '../../apiserver/authn/links.ts';
+import { readPeerKeySha256, serverNameOf, type Links } from '../../apiserver/authn/links.ts';
 import { unauthorized } from '../../apiserver/authn/user.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -18,9 +18,9 @@ import type { Logger } from '../../base/logger.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isAddressList, isLinkServerName } from '../client/link-token.ts';
-import { readPosted } from '../member-routes.ts';
-import { linkPath, listOwnAddresses, tokenEndMs, type Activation, type LinkReport } from './link-protocol.ts';
-import { reportFailoverScope, reportStarts } from './report-failover-scope.ts';
+import { readJsonPostBody } from '../member-routes.ts';
+import { linkPath, listOwnAddresses, tokenExpiryMs, type RedeemLinkTokenRequest, type LinkReport } from './link-protocol.ts';
+import { reportFailoverScope, reportStartableNamespaces } from './report-failover-scope.ts';
 
 export interface LinkRouteDeps {
   readonly links: Pick<Links, 'answering'>;
@@ -41,18 +41,18 @@ export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
       const connection = connectionOf(request);
       const { link, record } = deps.links.answering(serverNameOf(connection)) ?? {};
       const pinned = record?.peer?.fingerprint;
-      return pinned !== undefined && pinned === readProvenKey(connection) ? link?.metadata.name : undefined;
+      return pinned !== undefined && pinned === readPeerKeySha256(connection) ? link?.metadata.name : undefined;
     },
     async handle(exchange) {
       const connection = connectionOf(exchange.request);
       const known = deps.links.answering(serverNameOf(connection));
-      const key = readProvenKey(connection);
+      const key = readPeerKeySha256(connection);
       if (known === undefined || key === undefined) throw unauthorized();
       if (exchange.method === 'POST') await activate(deps, { link: known.link, key }, exchange);
       else if (known.record.peer?.fingerprint !== key) throw unauthorized();
       const { name } = known.link.metadata;
-      if (exchange.url.pathname !== startsPath) return greet(deps, name, exchange.signal);
-      return jsonAnswer(200, await reportStarts(deps.clusterApi, name, exchange.signal));
+      if (exchange.url.pathname !== startPermissionPath) return greet(deps, name, exchange.signal);
+      return jsonResponse(200, await reportStartableNamespaces(deps.clusterApi, name, exchange.signal));
     },
   };
 }
@@ -61,14 +61,14 @@ async function greet(
   { clusterApi, leadership, memberName }: LinkRouteDeps,
   link: string,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   // A member without a leader cannot serve requests, and its member list may be stale.
   if (leadership.leader === undefined)
     throw apiError('ServiceUnavailable', `member ${memberName} has no leader`);
   const { items } = await clusterApi.list(members, { resourceVersion: '0' }, signal);
   const estate = await reportFailoverScope(clusterApi, link, signal);
   const greeting: LinkReport = { member: memberName, addresses: listOwnAddresses(items), estate };
-  return jsonAnswer(200, greeting);
+  return jsonResponse(200, greeting);
 }
 
 /** Redeems the token and pins the caller's key. Only the first caller succeeds, and it may retry if the response was lost. */
@@ -78,8 +78,8 @@ async function activate(
   exchange: Exchange,
 ): Promise<void> {
   const { signal, log } = exchange;
-  const { secret, type, serverName, addresses } = parseActivation(await readPosted(exchange));
-  const stored = await clusterApi.get(secrets, linkRecordPlace(link.metadata.name), signal);
+  const { secret, type, serverName, addresses } = parseActivation(await readJsonPostBody(exchange));
+  const stored = await clusterApi.get(secrets, linkRecordSecretName(link.metadata.name), signal);
   const record = readLinkRecord(link, stored);
   if (stored === undefined || record === undefined) throw unauthorized();
   if (record.peer?.fingerprint === key) return;
@@ -88,7 +88,7 @@ async function activate(
     logger.warn({ link: link.metadata.name, from: log.address }, 'received a wrong token for a link');
     throw apiError('Forbidden', 'the link token is invalid');
   }
-  const endMs = tokenEndMs(link);
+  const endMs = tokenExpiryMs(link);
   if (clock.now() >= endMs) throw apiError('Forbidden', `the token expired at ${formatTimestamp(endMs)}`);
   const wanted = linkTypeOf(link) === 'inbound' ? 'unidirectional' : 'bidirectional';
   if (type !== wanted) throw apiError('Forbidden', `the token is for a ${wanted} link`);
@@ -101,7 +101,7 @@ async function activate(
   );
 }
 
-function parseActivation(body: unknown): Activation {
+function parseActivation(body: unknown): RedeemLinkTokenRequest {
   const { secret, type, serverName, addresses } = isJsonObject(body) ? body : {};
   const isTaking = type === 'bidirectional' || type === 'unidirectional';
   if (typeof secret === 'string' && isTaking && isLinkServerName(serverName) && isAddressList(addresses)) {

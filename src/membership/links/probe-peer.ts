@@ -2,24 +2,24 @@ import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { parseFailoverScope } from '../../api/link/failover.ts';
 import type { LinkPeer } from '../../api/link/link-secrets.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
-import { followAddresses, type Probed } from '../../reconcilers/clusterlink/follow-addresses.ts';
+import { chooseProbeAddresses, type ProbedRemoteMember } from '../../reconcilers/clusterlink/choose-probe-addresses.ts';
 import type { LinkProbe } from '../../reconcilers/clusterlink/link-status.ts';
 import { isAddressList } from '../client/link-token.ts';
-import { askMember, type Reply } from './ask-member.ts';
-import { trustPeer } from './dial-link.ts';
-import type { LinkPass } from './link-pass.ts';
+import { requestLinkedMember, type LinkedMemberResponse } from './request-linked-member.ts';
+import { buildPeerLinkTrust } from './dial-link.ts';
+import type { LinkReconcileContext } from './link-reconcile-context.ts';
 import { linkPath } from './link-protocol.ts';
 
 /** Probes all members of the other cluster in parallel, and updates the stored addresses from their responses. */
-export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<LinkProbe> {
+export async function probePeer(pass: LinkReconcileContext, peer: LinkPeer): Promise<LinkProbe> {
   const { link, clock, signal } = pass;
-  const trust = trustPeer(peer, buildLinkContext(pass.record()));
+  const trust = buildPeerLinkTrust(peer, buildLinkContext(pass.record()));
   const probed = await Promise.all(
     (link.spec.addresses ?? peer.addresses).map(async (address) =>
-      readGreeting(address, await askMember({ address, path: linkPath }, trust, clock, signal)),
+      readGreeting(address, await requestLinkedMember({ address, path: linkPath }, trust, clock, signal)),
     ),
   );
-  const addresses = followAddresses(probed) ?? peer.addresses;
+  const addresses = chooseProbeAddresses(probed) ?? peer.addresses;
   await pass.save({ peer: { ...peer, addresses } });
   return {
     kind: 'asked',
@@ -29,7 +29,7 @@ export async function probePeer(pass: LinkPass, peer: LinkPeer): Promise<LinkPro
   };
 }
 
-function readGreeting(address: string, reply: Reply): Probed {
+function readGreeting(address: string, reply: LinkedMemberResponse): ProbedRemoteMember {
   // A busy member counts as active. Otherwise an attacker could overload a cluster to make its failover target fence it.
   if (reply.kind === 'silent' && reply.isBusy === true)
     return { address, state: 'Active', message: reply.message };
@@ -43,7 +43,7 @@ function readGreeting(address: string, reply: Reply): Probed {
 
 export function describeFailure(
   address: string,
-  { kind, message }: Exclude<Reply, { kind: 'answered' }>,
-): Probed {
+  { kind, message }: Exclude<LinkedMemberResponse, { kind: 'answered' }>,
+): ProbedRemoteMember {
   return { address, state: kind === 'silent' ? 'Unreachable' : 'Unauthenticated', message };
 }

@@ -2,14 +2,14 @@ import { secrets } from '../../api/builtin.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { linkRecordPlace } from '../../api/link/link-secrets.ts';
-import { linkTokenPlace, linkTypeOf } from '../../api/link/link.ts';
+import { linkRecordSecretName } from '../../api/link/link-secrets.ts';
+import { linkTokenSecretName, linkTypeOf } from '../../api/link/link.ts';
 import { controllerComponent, systemNamespace } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { describeLink, type Finding } from '../../reconcilers/clusterlink/link-status.ts';
+import { describeLink, type LinkCheckResult } from '../../reconcilers/clusterlink/link-status.ts';
 import type { Random } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
@@ -17,11 +17,11 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
-import { offerToken, removeToken, takeToken } from './exchange-token.ts';
-import { openPass, type LinkPass } from './link-pass.ts';
+import { publishLinkToken, removeToken, redeemLinkToken } from './exchange-token.ts';
+import { beginLinkReconcile, type LinkReconcileContext } from './link-reconcile-context.ts';
 import { listOwnAddresses } from './link-protocol.ts';
 import { probePeer } from './probe-peer.ts';
-import { probeSite } from './probe-site.ts';
+import { probePublicLink } from './probe-public-link.ts';
 
 export interface LinksDeps {
   /** Authenticates as a controller. */
@@ -69,7 +69,7 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
 
 /** Whether an inactive link uses this Secret. Active links are skipped: each probe may update their Secret, and would loop. */
 function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
-  const own = [spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name];
+  const own = [spec.tokenSecret, linkRecordSecretName(name).name, linkTokenSecretName(name).name];
   return status?.identityStatus !== 'active' && own.includes(secretName);
 }
 
@@ -79,7 +79,7 @@ async function tend(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   if (link === undefined || link.metadata.deletionTimestamp !== undefined) return undefined;
-  const pass = await openPass(link, {
+  const pass = await beginLinkReconcile(link, {
     clusterApi,
     ownAddresses: listOwnAddresses(members.list()),
     clock,
@@ -97,22 +97,22 @@ async function tend(
   return { recheckMs };
 }
 
-function missKey({ metadata, status }: ClusterLink): Finding {
-  const { namespace, name } = linkRecordPlace(metadata.name);
+function missKey({ metadata, status }: ClusterLink): LinkCheckResult {
+  const { namespace, name } = linkRecordSecretName(metadata.name);
   const message = `its key in the Secret ${namespace}/${name} is missing; restore it, or delete the link on both sides and create it again`;
   return { kind: 'pending', reason: 'KeyMissing', message, fingerprint: status?.fingerprint };
 }
 
-async function examine(pass: LinkPass): Promise<Finding> {
+async function examine(pass: LinkReconcileContext): Promise<LinkCheckResult> {
   const { link } = pass;
-  if (linkTypeOf(link) === 'public') return probeSite(pass);
+  if (linkTypeOf(link) === 'public') return probePublicLink(pass);
   const { tokenSecret } = link.spec;
   if (pass.record().peer === undefined && tokenSecret !== undefined) {
-    const pending = await takeToken(pass, tokenSecret);
+    const pending = await redeemLinkToken(pass, tokenSecret);
     if (pending !== undefined) return pending;
   }
   const { peer } = pass.record();
-  if (peer === undefined) return offerToken(pass);
+  if (peer === undefined) return publishLinkToken(pass);
   if (link.status?.identityStatus !== 'active') await removeToken(pass);
   return linkTypeOf(link) === 'inbound'
     ? { kind: 'accepted', fingerprint: peer.fingerprint }

@@ -10,8 +10,8 @@ import type { Peer, PeerDirectory } from '../../consensus/membership/membership.
 import type { Store } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { followChanges, type Changes } from '../../runtime/follow-changes.ts';
-import { fieldManager } from '../../runtime/follow-rename.ts';
+import { createChangeWaiter, type ChangeWaiter } from '../../runtime/create-change-waiter.ts';
+import { fieldManager } from '../../runtime/propagate-rename.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import { renameReferences, type RenamingDeps } from './rename-references.ts';
@@ -43,7 +43,7 @@ const maxChecks = 100;
  */
 export async function reconcileName(deps: NameDeps, signal: AbortSignal): Promise<string | undefined> {
   const { peers, members: informer, clock } = deps;
-  using changes = followChanges([peers, informer], clock);
+  using changes = createChangeWaiter([peers, informer], clock);
   while (!isAborted(signal)) {
     const name = await look(deps, changes, signal);
     if (name !== undefined) return name;
@@ -52,7 +52,7 @@ export async function reconcileName(deps: NameDeps, signal: AbortSignal): Promis
 }
 
 /** Returns the name under which this member must restart. Otherwise waits until the next check, and returns undefined. */
-async function look(deps: NameDeps, changes: Changes, signal: AbortSignal): Promise<string | undefined> {
+async function look(deps: NameDeps, changes: ChangeWaiter, signal: AbortSignal): Promise<string | undefined> {
   const { peers, members: informer, self, stopWork } = deps;
   const { name: known, formerName }: Partial<Peer> = peers.findById(self.id) ?? self;
   if (known !== self.name || formerName !== undefined) return settle(deps, changes, signal);
@@ -70,7 +70,7 @@ async function look(deps: NameDeps, changes: Changes, signal: AbortSignal): Prom
 /**
  * Checks the member's name after a read barrier, because the local cache may be stale. Returns the name if it has changed.
  */
-async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Promise<string | undefined> {
+async function settle(deps: NameDeps, changes: ChangeWaiter, signal: AbortSignal): Promise<string | undefined> {
   const { store, peers, self, clock, logger, stopWork } = deps;
   // Without quorum the name cannot be confirmed, but no decision that depends on names can be made either.
   if (!(await succeedsWithin(clock, barrierLimitMs, (until) => store.readBarrier(until), signal))) {

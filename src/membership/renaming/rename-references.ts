@@ -6,7 +6,7 @@ import { keyOf } from '../../api/resource.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { renameOnce, fieldManager } from '../../runtime/follow-rename.ts';
+import { propagateRenameOnce, fieldManager } from '../../runtime/propagate-rename.ts';
 
 export interface RenamingDeps {
   /** Authenticates as a controller. */
@@ -37,7 +37,7 @@ export async function renameReferences(deps: RenamingDeps, id: string, signal: A
     // Once the old name has been released, a listed object may refer to another member that has taken it.
     const isOver = (): boolean => peers.findById(id)?.formerName !== from;
     const rename = { from: { kind: members.kind, name: from }, to };
-    let changes = await renameOnce(clusterApi, rename, signal, { isOver, onRefused });
+    let changes = await propagateRenameOnce(clusterApi, rename, signal, { isOver, onRefused });
     changes += await moveInventories(deps, { from, to }, isOver, signal);
     if (changes > 0 || isOver()) continue;
     const options = { subresource: 'peer', fieldManager } as const;

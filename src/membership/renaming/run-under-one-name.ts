@@ -2,7 +2,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Peer, PeerDirectory } from '../../consensus/membership/membership.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { renameReferences, type RenamingDeps } from './rename-references.ts';
 
@@ -46,7 +46,7 @@ async function runWhileSettled(
   }
 }
 
-export interface OwnName {
+export interface OwnNameWatchDeps {
   readonly peers: PeerDirectory;
   /** The Raft id and the name with which this member was started. */
   readonly self: { readonly id: string; readonly name: string };
@@ -57,8 +57,8 @@ export interface OwnName {
 const lookEveryMs = 60_000;
 
 /** Runs the host's own work. Under an outdated name, it would stop this host's instances as belonging to another member. */
-export function runUnderOwnName(
-  { peers, self, clock }: OwnName,
+export function runWhileNameIsCurrent(
+  { peers, self, clock }: OwnNameWatchDeps,
   run: Run,
   signal: AbortSignal,
 ): Promise<void> {
@@ -67,13 +67,13 @@ export function runUnderOwnName(
     return own === undefined || (own.name === self.name && own.formerName === undefined);
   };
   const settle = async (until: AbortSignal): Promise<void> => {
-    using changes = followChanges([peers], clock);
+    using changes = createChangeWaiter([peers], clock);
     await changes.wait(lookEveryMs, until);
   };
   return runWhileSettled({ peers, isSettled, settle }, run, signal);
 }
 
-export interface AllNames extends RenamingDeps {
+export interface RenameWatchDeps extends RenamingDeps {
   readonly peers: PeerDirectory;
   readonly members: Pick<Informer<Member>, 'get'>;
   readonly clock: Clock;
@@ -86,7 +86,7 @@ const maxChecks = 250;
  * Runs the leader's cluster-wide work, and pauses it during a rename. The leader completes the rename itself, because a
  * member that was interrupted while being renamed may never return.
  */
-export function runBetweenRenamings(deps: AllNames, run: Run, signal: AbortSignal): Promise<void> {
+export function runUnlessRenaming(deps: RenameWatchDeps, run: Run, signal: AbortSignal): Promise<void> {
   const { peers, members, clock } = deps;
   const listRenamed = (): readonly Peer[] =>
     peers.list().filter(({ formerName }) => formerName !== undefined);

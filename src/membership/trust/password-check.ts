@@ -3,7 +3,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Logger } from '../../base/logger.ts';
 import { apiError } from '../../api/api-error.ts';
 import { createAttemptLimit } from './attempt-limit.ts';
-import { isTrustPassword, trustPasswordPlace } from '../client/trust-password.ts';
+import { isTrustPassword, trustPasswordSecretRef } from '../client/trust-password.ts';
 import { secrets } from '../../api/builtin.ts';
 
 /** Throws unless this is the cluster's trust password. `address` is the sender's. */
@@ -34,7 +34,7 @@ export function createPasswordCheck({ clusterApi, clock, logger }: PasswordCheck
       throw apiError('TooManyRequests', 'another password is being checked', { retryAfterSeconds: 1 });
     isChecking = true;
     try {
-      if (await isTrustPassword(await clusterApi.get(secrets, trustPasswordPlace, signal), password)) {
+      if (await isTrustPassword(await clusterApi.get(secrets, trustPasswordSecretRef, signal), password)) {
         limit.succeeded(address);
         return;
       }

@@ -1,6 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
 import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -8,10 +8,10 @@ import type { Logger } from '../../base/logger.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { issueJoinToken } from '../client/issue-join-token.ts';
 import { trustPath, type TrustAnswer, type TrustRequest } from '../client/fetch-token.ts';
-import { answerElsewhere, readPosted, type LedDeps } from '../member-routes.ts';
+import { redirectUnlessLeader, readJsonPostBody, type LeaderRedirectDeps } from '../member-routes.ts';
 import { type PasswordCheck, createPasswordCheck } from './password-check.ts';
 
-export interface TrustRouteDeps extends LedDeps {
+export interface TrustRouteDeps extends LeaderRedirectDeps {
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'update'>;
   readonly authority: { readonly certPem: string };
   readonly clock: Clock;
@@ -35,10 +35,10 @@ async function answerTrust(
   deps: TrustRouteDeps,
   checkPassword: PasswordCheck,
   exchange: Exchange,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { authority, clusterApi, clock } = deps;
-  const { name, password } = parseTrustRequest(await readPosted(exchange));
-  const elsewhere = answerElsewhere(deps, exchange);
+  const { name, password } = parseTrustRequest(await readJsonPostBody(exchange));
+  const elsewhere = redirectUnlessLeader(deps, exchange);
   if (elsewhere !== undefined) return elsewhere;
   await checkPassword(password, exchange.log.address, exchange.signal);
   try {
@@ -49,7 +49,7 @@ async function answerTrust(
     );
     const answer: TrustAnswer = { token: encodeJoinToken(token) };
     deps.logger.info({ member: name, from: exchange.log.address }, 'issued a token for the trust password');
-    return jsonAnswer(200, answer);
+    return jsonResponse(200, answer);
   } catch (error) {
     if (error instanceof JoinTokenError) throw apiError('Conflict', error.message);
     throw error;

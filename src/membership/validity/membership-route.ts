@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import { members } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -13,8 +13,8 @@ import {
   tombstonesPrefix,
 } from '../../consensus/membership/peer-entry.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { answerElsewhere, provenKeyOf, readPosted } from '../member-routes.ts';
-import { isReleased, evaluateMembership, type MembershipView } from './evaluate-membership.ts';
+import { redirectUnlessLeader, tlsClientKeyHashOf, readJsonPostBody } from '../member-routes.ts';
+import { isGracefullyRemoved, evaluateMembership, type MembershipView } from './evaluate-membership.ts';
 import {
   parseMembershipRequest,
   rejoinPath,
@@ -44,7 +44,7 @@ export function epochOf(store: Pick<Store, 'get'>): number {
   return entry === undefined ? 1 : decodeEpoch(entry.value).epoch;
 }
 
-async function reportMembership(deps: MembershipRouteDeps, exchange: Exchange): Promise<Answer> {
+async function reportMembership(deps: MembershipRouteDeps, exchange: Exchange): Promise<HttpResponse> {
   const { store, clusterId, memberName: member } = deps;
   const asker = await readAsker(deps, exchange);
   if (store.revision === 0) {
@@ -53,15 +53,15 @@ async function reportMembership(deps: MembershipRouteDeps, exchange: Exchange): 
   }
   const view = viewOf(deps);
   const standing = evaluateMembership(asker, view);
-  const release = standing === 'removed' && isReleased(asker.id, view) ? { isReleased: true as const } : {};
+  const release = standing === 'removed' && isGracefullyRemoved(asker.id, view) ? { isReleased: true as const } : {};
   const answer: MembershipAnswer = { clusterId, epoch: epochOf(store), standing, member, ...release };
-  return jsonAnswer(200, answer);
+  return jsonResponse(200, answer);
 }
 
-async function answerRejoin(deps: MembershipRouteDeps, exchange: Exchange): Promise<Answer> {
+async function answerRejoin(deps: MembershipRouteDeps, exchange: Exchange): Promise<HttpResponse> {
   const { store, membership, logger } = deps;
   const asker = await readAsker(deps, exchange);
-  const elsewhere = answerElsewhere({ leadership: store.leadership, peers: membership.peers }, exchange);
+  const elsewhere = redirectUnlessLeader({ leadership: store.leadership, peers: membership.peers }, exchange);
   if (elsewhere !== undefined) return elsewhere;
   const standing = evaluateMembership(asker, viewOf(deps));
   const peer = membership.peers.findByPublicKey(asker.publicKeySha256);
@@ -74,7 +74,7 @@ async function answerRejoin(deps: MembershipRouteDeps, exchange: Exchange): Prom
   logger.info({ member: peer.name, standing }, 'a member requested the database');
   const fresh = await takeBack(deps, peer, standing === 'member', exchange.signal);
   const answer: RejoinAnswer = { id: fresh.id, epoch: epochOf(store), peers: membership.peers.list() };
-  return jsonAnswer(200, answer);
+  return jsonResponse(200, answer);
 }
 
 /** A member that retries under its old id gets the same new id, because the first response may have been lost. */
@@ -103,8 +103,8 @@ async function readAsker(
   { clusterId }: MembershipRouteDeps,
   exchange: Exchange,
 ): Promise<Pick<Peer, 'id' | 'publicKeySha256'>> {
-  const request = parseMembershipRequest(await readPosted(exchange));
-  const publicKeySha256 = provenKeyOf(exchange);
+  const request = parseMembershipRequest(await readJsonPostBody(exchange));
+  const publicKeySha256 = tlsClientKeyHashOf(exchange);
   if (publicKeySha256 === undefined) throw apiError('Unauthorized', 'a member certificate is required');
   if (request === undefined) throw apiError('BadRequest', 'clusterId and id are required');
   if (request.clusterId !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);

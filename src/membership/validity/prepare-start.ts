@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { readPeersFile, writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { checkDatabase } from '../../consensus/recovery/check-database.ts';
-import { isDatabaseLost, markDatabase } from '../../consensus/recovery/database-mark.ts';
+import { isDatabaseLost, writeDatabaseMarker } from '../../consensus/recovery/database-mark.ts';
 import { quarantineDirectory } from '../../consensus/recovery/quarantine-directory.ts';
 import { writeConfig, type MemberConfig } from '../files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
@@ -35,7 +35,7 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   if (verdict.kind === 'start anew') return await startFresh(deps, others, verdict.because);
   const problem = await findDatabaseProblem(deps);
   if (problem === undefined) {
-    await markDatabase(dataDir.root, dataDir.database, config.id);
+    await writeDatabaseMarker(dataDir.root, dataDir.database, config.id);
     return await keepEpoch(deps, verdict.epoch);
   }
   logger.error({ problem, database: dataDir.database }, 'the database of this member cannot be used');
@@ -66,7 +66,7 @@ async function startFresh(
   const aside = await quarantineDirectory(dataDir.database, clock.now());
   await writePeersFile(dataDir.peers, peers);
   await writeConfig(dataDir, fresh);
-  await markDatabase(dataDir.root, dataDir.database, id);
+  await writeDatabaseMarker(dataDir.root, dataDir.database, id);
   logger.warn({ from: config.id, to: id, setAside: aside }, 'this member starts with an empty database');
   return fresh;
 }

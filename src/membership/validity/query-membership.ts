@@ -4,7 +4,7 @@ import { postToMember, type MemberCredentials } from '../client/post-to-member.t
 import type { MemberIdentity, OwnMember } from '../files/member-identity.ts';
 import { membershipStatePath, type MembershipAnswer, type MembershipRequest } from './membership-protocol.ts';
 
-export type AskDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
+export type QueryMembershipDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
 
 // The timeouts are short, because every start asks and an offline host must not delay it much. A running member answers
 // from memory.
@@ -21,7 +21,7 @@ export function credentialsOf(
 
 /** Asks the other members whether this one still belongs to the cluster. Leaves out those that are offline or not ready. */
 export async function queryMembership(
-  { config, identity, logger }: AskDeps,
+  { config, identity, logger }: QueryMembershipDeps,
   others: readonly Peer[],
 ): Promise<readonly MembershipAnswer[]> {
   const content: MembershipRequest = { clusterId: config.clusterId, id: config.id };

@@ -1,11 +1,11 @@
 import { apiError } from '../../api/api-error.ts';
-import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import { decodeTombstone, tombstonesPrefix } from '../../consensus/membership/peer-entry.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { answerElsewhere } from '../member-routes.ts';
+import { redirectUnlessLeader } from '../member-routes.ts';
 
 export const raftNodesPath = '/muster/v1/raft-nodes';
 
@@ -19,14 +19,14 @@ export function createRaftNodesRoute(deps: RaftNodesDeps): ExtraRoute {
   return { prefix: raftNodesPath, handle: (exchange) => answer(deps, exchange) };
 }
 
-async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<Answer> {
+async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<HttpResponse> {
   const { method, url, signal } = exchange;
   const { store, membership } = deps;
-  const elsewhere = answerElsewhere({ leadership: store.leadership, peers: membership.peers }, exchange);
+  const elsewhere = redirectUnlessLeader({ leadership: store.leadership, peers: membership.peers }, exchange);
   if (elsewhere !== undefined) return elsewhere;
   const nodes = await membership.listNodes(signal);
   const wanted = decodeURIComponent(url.pathname.slice(raftNodesPath.length + 1));
-  if (method === 'GET' && wanted === '') return jsonAnswer(200, { nodes });
+  if (method === 'GET' && wanted === '') return jsonResponse(200, { nodes });
   if (method !== 'DELETE' || wanted === '') {
     throw apiError(
       'MethodNotAllowed',
@@ -44,7 +44,7 @@ async function answer(deps: RaftNodesDeps, exchange: Exchange): Promise<Answer> 
     );
   }
   await membership.removeLeftover(node.id, signal);
-  return jsonAnswer(200, { removed: node });
+  return jsonResponse(200, { removed: node });
 }
 
 /** Returns the Raft ids that match `wanted`: an id, a Raft address, or the address of a current or removed member. */

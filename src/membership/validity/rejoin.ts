@@ -3,8 +3,8 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { tryMember, type MemberReply } from '../client/post-to-member.ts';
-import { credentialsOf, type AskDeps } from './query-membership.ts';
+import { tryPostToMember, type MemberReply } from '../client/post-to-member.ts';
+import { credentialsOf, type QueryMembershipDeps } from './query-membership.ts';
 import { rejoinPath, type RejoinAnswer, type MembershipRequest } from './membership-protocol.ts';
 
 const limits = { connectMs: 2_000, replyMs: 30_000 };
@@ -19,7 +19,7 @@ const reportEveryTries = 15;
  * database.
  */
 export async function askToRejoin(
-  deps: AskDeps & { readonly clock: Clock },
+  deps: QueryMembershipDeps & { readonly clock: Clock },
   others: readonly Peer[],
 ): Promise<RejoinAnswer> {
   const { config, clock, logger } = deps;
@@ -46,13 +46,13 @@ export async function askToRejoin(
 }
 
 async function tryOne(
-  { config, identity }: AskDeps,
+  { config, identity }: QueryMembershipDeps,
   address: string,
   others: readonly Peer[],
 ): Promise<MemberReply> {
   const content: MembershipRequest = { clusterId: config.clusterId, id: config.id };
   const ask = (at: string): Promise<MemberReply> =>
-    tryMember({ address: at, path: rejoinPath, content }, credentialsOf(identity, others), limits);
+    tryPostToMember({ address: at, path: rejoinPath, content }, credentialsOf(identity, others), limits);
   const reply = await ask(address);
   return reply.leaderAddress === undefined ? reply : ask(reply.leaderAddress);
 }

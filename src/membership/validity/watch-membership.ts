@@ -2,7 +2,7 @@ import { alignTimer } from '../../base/align-timer.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
-import { followChanges } from '../../runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { queryMembership } from './query-membership.ts';
@@ -29,7 +29,7 @@ export async function watchMembership(
   signal: AbortSignal,
 ): Promise<OperatorError | undefined> {
   const { leadership, peers, config, clock, dataDir, random } = deps;
-  using changes = followChanges([leadership], clock);
+  using changes = createChangeWaiter([leadership], clock);
   let quiet = 0;
   while (!isAborted(signal)) {
     if (leadership.leader === undefined) await pause(clock, alignTimer(clock, lookEveryMs), signal);

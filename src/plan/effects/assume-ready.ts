@@ -4,7 +4,7 @@ import { isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { images, members, networks, storagePools } from '../../api/generated/resources.ts';
-import { holdersOf } from '../../api/image/image-source.ts';
+import { membersWithImage } from '../../api/image/image-source.ts';
 import { buildAllocationDeps } from '../../controllers/network.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { allocateSubnets } from '../../reconcilers/network/allocation.ts';
@@ -35,7 +35,7 @@ export function assumeReady(scenario: Scenario): void {
 
 /** Gives an existing image that is still being imported the status that it gets if the import succeeds. */
 export function assumeImported(image: Image): Image {
-  if (holdersOf(image).length > 0 || isTrue(image.status, 'Stalled')) return image;
+  if (membersWithImage(image).length > 0 || isTrue(image.status, 'Stalled')) return image;
   return { ...image, status: { ...image.status, members: [{ name: '', state: 'Ready' }] } };
 }
 

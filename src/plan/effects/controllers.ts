@@ -12,28 +12,28 @@ import { copyJson } from '../../base/copy-json.ts';
 import { buildControllerInformers } from '../../controllers/informers.ts';
 import { buildInstanceDeps, type InstanceDeps } from '../../controllers/instance.ts';
 import { createDatabaseView } from '../../controllers/views/database-view.ts';
-import { viewMaintenance } from '../../controllers/views/maintenance-view.ts';
+import { gatherMaintenanceInputs } from '../../controllers/views/maintenance-view.ts';
 import { createWorld, type World } from '../../controllers/views/world.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findDesiredMember } from '../../reconcilers/instance/desired-member.ts';
 import { move } from '../../reconcilers/instance/move.ts';
 import { placement } from '../../reconcilers/instance/placement.ts';
-import { findProblem } from '../../reconcilers/instance/resolved.ts';
+import { findReferenceProblem } from '../../reconcilers/instance/resolved.ts';
 import { planMember } from '../../reconcilers/maintenance/plan-member.ts';
-import { Round, type Entry } from '../../reconcilers/maintenance/plan.ts';
+import { PassReservations, type InstancePlanEntry } from '../../reconcilers/maintenance/plan.ts';
 import { planRebalance } from '../../reconcilers/maintenance/rebalance.ts';
 import { begin } from '../../reconcilers/move/begin.ts';
 import { findTarget } from '../../reconcilers/move/obstacles.ts';
-import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
+import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
 import type { Scenario } from '../scenario.ts';
 import { StoredInformer } from '../stored-informer.ts';
-import { followHealing } from './protection.ts';
-import { followSurvival } from './survival.ts';
+import { forecastHealingChanges } from './protection.ts';
+import { forecastUnmetMustSurvive } from './survival.ts';
 import { assumeImported } from './assume-ready.ts';
-import { findHostProblem, findNicProblem, readOnHost } from './host-view.ts';
+import { findHostProblem, findNicProblem, readHostInstanceView } from './host-instance-view.ts';
 import { findInputProblem, readInputs } from './input-effects.ts';
-import { isRunning, restartFor } from './instance-effects.ts';
+import { isRunning, buildRestartEffect } from './instance-effects.ts';
 
 const instancesPerTurn = 100;
 const neverAborted = new AbortController().signal;
@@ -70,15 +70,15 @@ export class ControllerForecast implements Disposable {
   /** Records an effect for each of these instances that is placed and refers to something missing or unsuitable. */
   checkReferences(changed: readonly Instance[]): void {
     for (const instance of changed) {
-      const problem = instance.status?.member && findProblem(instance, this.#depsFor(instance));
+      const problem = instance.status?.member && findReferenceProblem(instance, this.#depsFor(instance));
       if (problem) this.#scenario.note(instance, { type: 'Blocked', message: problem.message });
     }
   }
 
   /** Records the effects of evacuations, restores of members, rebalancing, and the moves that specs ask for. */
   async followMoves(): Promise<void> {
-    const maintenance = viewMaintenance(this.#world, this.#clock);
-    const round = new Round(maintenance);
+    const maintenance = gatherMaintenanceInputs(this.#world, this.#clock);
+    const round = new PassReservations(maintenance);
     const ofMembers = this.#scenario
       .listTransitions(members)
       .flatMap(({ before, after }) =>
@@ -101,7 +101,7 @@ export class ControllerForecast implements Disposable {
 
   /** Places the new instances, after those that were waiting already. */
   async placeWaiting(): Promise<void> {
-    const waiting = orderWaiting(this.#world.listUnplaced());
+    const waiting = sortPendingInstances(this.#world.listUnplaced());
     for (const [index, instance] of waiting.entries()) {
       if (index % instancesPerTurn === instancesPerTurn - 1) await letOthersWork();
       await this.#place(instance);
@@ -109,18 +109,18 @@ export class ControllerForecast implements Disposable {
   }
 
   followHealing(): void {
-    followHealing(this.#scenario, this.#world, this.#clock);
+    forecastHealingChanges(this.#scenario, this.#world, this.#clock);
   }
 
   followSurvival(): Promise<void> {
-    return followSurvival(this.#scenario, this.#world, this.#instances, this.#clock);
+    return forecastUnmetMustSurvive(this.#scenario, this.#world, this.#instances, this.#clock);
   }
 
   async #place(instance: Instance): Promise<void> {
     const scenario = this.#scenario;
     const deps = this.#depsFor(instance);
     const isWritten = scenario.isWritten(instances, instance.metadata);
-    const problem = findProblem(instance, deps);
+    const problem = findReferenceProblem(instance, deps);
     if (problem !== undefined) {
       if (isWritten) scenario.note(instance, { type: 'Blocked', message: problem.message });
       return;
@@ -139,7 +139,7 @@ export class ControllerForecast implements Disposable {
     const existed = scenario.before.get(instances, instance.metadata)?.metadata.uid === instance.metadata.uid;
     if (existed) scenario.note(instance, { type: 'Start', to, message: `it now fits on ${to}` });
     else scenario.note(instance, { type: 'Create', to, message: `created on ${to}` });
-    const host = readOnHost(draft, this.#view);
+    const host = readHostInstanceView(draft, this.#view);
     const hostProblem =
       findHostProblem(host) ?? findNicProblem(host) ?? findInputProblem(readInputs(host, this.#view));
     if (hostProblem !== undefined) scenario.note(instance, hostProblem);
@@ -188,7 +188,7 @@ export class ControllerForecast implements Disposable {
     }
   }
 
-  #noteEntry({ instance, action, to, message = '', stage, change }: Entry, cause: KubernetesObject): void {
+  #noteEntry({ instance, action, to, message = '', stage, change }: InstancePlanEntry, cause: KubernetesObject): void {
     if (stage === 'done' || action === 'Stay') return;
     if (action === 'Start') this.#scenario.note(instance, { type: 'Start', message: 'started' }, cause);
     else if (action !== 'Move') {
@@ -206,7 +206,7 @@ export class ControllerForecast implements Disposable {
     const { member: from = '', move: _begun, ...rest } = instance.status;
     const message = `it moves${live === true ? ' live' : ''} from ${from} to ${to}`;
     this.#scenario.note(instance, { type: 'Move', from, to, message }, cause);
-    if (live !== true && isRunning(instance)) this.#scenario.note(instance, restartFor('the move'), cause);
+    if (live !== true && isRunning(instance)) this.#scenario.note(instance, buildRestartEffect('the move'), cause);
     const status: InstanceStatus = {
       ...rest,
       member: to,

@@ -13,7 +13,7 @@ import type { KubernetesObject, OwnerReference } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findOwnerState } from '../../apiserver/builtin-controllers/garbage-collector.ts';
-import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import type { KindRegistry } from '../../apiserver/registry/kind-registry.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
@@ -28,13 +28,13 @@ type Found = readonly (readonly [AnyResource, KubernetesObject])[];
 const dataKinds: readonly AnyResource[] = [instanceSets, instances, storageVolumes, snapshots, images];
 
 /** Follows each deletion to the objects that are deleted with it, and records the data that is lost. */
-export function followDeletions(scenario: Scenario, registry: KindRegistry): void {
+export function forecastCascadingDeletions(scenario: Scenario, registry: KindRegistry): void {
   for (const resource of dataKinds) collectOwnerless(scenario, registry, resource);
   const pending = scenario
     .listTransitions()
     .flatMap(({ before, after }) => (before !== undefined && after === undefined ? before : []));
   for (const deleted of pending) {
-    noteErasure(scenario, deleted);
+    recordDataErasure(scenario, deleted);
     for (const [resource, dependent] of listDependents(scenario, deleted)) {
       if (isDeleting(dependent.metadata)) continue;
       scenario.remove(resource, dependent.metadata);
@@ -61,7 +61,7 @@ function collectOwnerless(scenario: Scenario, registry: KindRegistry, resource: 
   }
 }
 
-export function noteErasure(scenario: Scenario, deleted: KubernetesObject, cause?: KubernetesObject): void {
+export function recordDataErasure(scenario: Scenario, deleted: KubernetesObject, cause?: KubernetesObject): void {
   const message = describeErasure(deleted);
   if (message === undefined) return;
   if (deleted.kind in snapshotSources) scenario.noteErasure(deleted, message, cause);
@@ -102,7 +102,7 @@ function listDependents(scenario: Scenario, deleted: KubernetesObject): Found {
   return resources.flatMap((resource) =>
     scenario.store
       .range(prefixOf(resource) + (namespace === undefined ? '' : `${namespace}/`))
-      .entries.filter((entry) => mentions(entry, uid))
+      .entries.filter((entry) => storedBytesInclude(entry, uid))
       .map(({ value }) => decodeStoredJson(value) as KubernetesObject) // validated when written
       .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid))
       .filter(() => !isOrphaning(scenario, deleted))
@@ -114,7 +114,7 @@ function listDependents(scenario: Scenario, deleted: KubernetesObject): Found {
 function isOrphaning({ store }: Scenario, { metadata: { uid = '' } }: KubernetesObject): boolean {
   return store.entries
     .values()
-    .some((entry) => mentions(entry, '"orphan"') && mentions(entry, `"uid":"${uid}"`));
+    .some((entry) => storedBytesInclude(entry, '"orphan"') && storedBytesInclude(entry, `"uid":"${uid}"`));
 }
 
 function followForcedRemoval(scenario: Scenario, member: Member): void {

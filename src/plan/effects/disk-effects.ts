@@ -2,8 +2,8 @@ import type { Effect } from '../../api/plan.ts';
 import { readDiskRequests } from '../../api/storage/disk-requests.ts';
 import { findUpdate } from '../../hostagent/instance/disk/follow-image.ts';
 import { findRebuildObstacle, isRebuildDue } from '../../hostagent/instance/disk/rebuild-disk.ts';
-import { findRestore } from '../../hostagent/instance/disk/restore-disk.ts';
-import { findHostProblem, type HostView } from './host-view.ts';
+import { findPendingRestore } from '../../hostagent/instance/disk/restore-disk.ts';
+import { findHostProblem, type HostInstanceView } from './host-instance-view.ts';
 
 interface DiskRequest {
   /** Identifies a restore or rebuild request. */
@@ -12,7 +12,7 @@ interface DiskRequest {
 }
 
 /** Compares the restore and rebuild requests. One that was already waiting counts too, if the change removes its obstacle. */
-export function compareDiskRequests(before: HostView, after: HostView): Effect | undefined {
+export function compareDiskRequests(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
   const earlier = findDiskRequest(before);
   const request = findDiskRequest(after);
   const wasUnderway = earlier?.id === request?.id && earlier?.effect.type === request?.effect.type;
@@ -23,7 +23,7 @@ export function describeRestore(snapshot: string): Effect {
   return { type: 'Erase', message: `all data written since snapshot ${snapshot} is erased` };
 }
 
-function findDiskRequest(view: HostView): DiskRequest | undefined {
+function findDiskRequest(view: HostInstanceView): DiskRequest | undefined {
   const { instance, parts } = view;
   const { imageDigest } = instance.status ?? {};
   if (imageDigest === undefined || parts === undefined || findHostProblem(view) !== undefined)
@@ -37,7 +37,7 @@ function findDiskRequest(view: HostView): DiskRequest | undefined {
       : { type: 'Erase', message: 'the root disk is rebuilt from the image' };
     return { id: readDiskRequests(instance).rebuild ?? '', effect };
   }
-  const restore = findRestore(instance, disk);
+  const restore = findPendingRestore(instance, disk);
   if (restore !== undefined)
     return { id: JSON.stringify(restore), effect: describeRestore(restore.snapshot) };
   const digest = findUpdate(instance.spec, disk, parts);

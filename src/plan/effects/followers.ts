@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
 import * as kinds from '../../api/generated/resources.ts';
-import { namesInstance } from '../../api/instance/host-access.ts';
+import { entriesMatchInstance } from '../../api/instance/host-access.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
-import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
@@ -14,7 +14,7 @@ import type { Scenario } from '../scenario.ts';
 const prefix = prefixOf(kinds.instances);
 
 /** Returns the instances that a write of another object can erase, restart or disconnect. No other instances are decoded. */
-export function listFollowers(scenario: Scenario): readonly Instance[] {
+export function listDependentInstances(scenario: Scenario): readonly Instance[] {
   const entries = [
     ...listRebuilt(scenario),
     ...listWithOtherDevices(scenario),
@@ -36,7 +36,7 @@ function listRebuilt(scenario: Scenario): readonly StoredEntry[] {
   return [...scenario.listTransitions(kinds.images), ...scenario.listTransitions(kinds.profiles)]
     .flatMap(({ after }) => after?.metadata.namespace ?? [])
     .flatMap((namespace) => listEntries(scenario, namespace))
-    .filter((entry) => ['"rebuild', '"Rebuild"', '"moveToPool"'].some((text) => mentions(entry, text)));
+    .filter((entry) => ['"rebuild', '"Rebuild"', '"moveToPool"'].some((text) => storedBytesInclude(entry, text)));
 }
 
 function listWithOtherDevices(scenario: Scenario): readonly StoredEntry[] {
@@ -57,7 +57,7 @@ function listOnNetworks(scenario: Scenario): readonly StoredEntry[] {
     // A deletion disconnects no instance, and admission already returns a Warning for it.
     if (before === undefined || after === undefined) return [];
     if (isDeepStrictEqual({ ...before.spec, ...irrelevant }, { ...after.spec, ...irrelevant })) return [];
-    const isUser = (entry: StoredEntry): boolean => mentions(entry, `"network":"${before.metadata.name}"`);
+    const isUser = (entry: StoredEntry): boolean => storedBytesInclude(entry, `"network":"${before.metadata.name}"`);
     const ofProfiles = prefixOf(kinds.profiles);
     const using = scenario.store.range(ofProfiles).entries.filter(isUser);
     const namespaces = new Set(using.map(({ key }) => parseKey(key.slice(ofProfiles.length)).namespace));
@@ -85,5 +85,5 @@ function listWithoutGrant(scenario: Scenario): readonly StoredEntry[] {
     )
     .flatMap(({ instances = [] }) => instances);
   if (named.length === 0) return [];
-  return listEntries(scenario).filter(({ key }) => namesInstance(named, parseKey(key.slice(prefix.length))));
+  return listEntries(scenario).filter(({ key }) => entriesMatchInstance(named, parseKey(key.slice(prefix.length))));
 }

@@ -2,7 +2,7 @@ import { operations, trashItems } from '../../api/generated/resources.ts';
 import type { Scenario } from '../scenario.ts';
 
 /** Records the restores that give the data of a deleted namespace to a later one of its name. */
-export function followFormerNamespaces(scenario: Scenario): void {
+export function forecastNamespaceNameReuse(scenario: Scenario): void {
   for (const operation of scenario.listCreated(operations)) {
     const { name, namespace } = operation.spec.trashItem ?? {};
     const target = operation.metadata.namespace ?? '';

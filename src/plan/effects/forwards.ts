@@ -2,20 +2,20 @@ import { wantsFrozen } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import { instances, networkForwards, networks, profiles } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { choosesInstance, findTargetAddress } from '../../api/policy/forwards.ts';
+import { targetsInstance, findTargetAddress } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
-import { isWantedUp } from '../../hostagent/instance/plan-with-restarts.ts';
+import { shouldBeRunning } from '../../hostagent/instance/plan-with-restarts.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { findRefusal } from '../../reconcilers/policy/acceptance.ts';
+import { findForwardRejection } from '../../reconcilers/policy/acceptance.ts';
 import type { Scenario } from '../scenario.ts';
 import type { NicOutages } from './hosts.ts';
 import type { NicOutage } from './nic-outages.ts';
 
 /** Records the forwards that are refused or lose their last target. Runs last, because it reads the effects on instances. */
-export function followForwards(scenario: Scenario, outages: NicOutages): void {
+export function forecastForwardEffects(scenario: Scenario, outages: NicOutages): void {
   const view = scenario.viewAfter();
   const hasOtherNetworks = scenario.listTransitions(networks).length > 0;
   for (const forward of listConcerned(scenario, view)) {
@@ -70,7 +70,7 @@ function listConcerned(scenario: Scenario, view: StoreView): readonly NetworkFor
 
 /** Omits conflicts with other forwards and with the members' addresses. */
 function describeRefusal(forward: NetworkForward, view: StoreView): string | undefined {
-  return findRefusal(forward, {
+  return findForwardRejection(forward, {
     listNetworks: () => view.list(networks),
     listWithSameAddress: () => [],
     listClusterAddresses: () => [],
@@ -95,10 +95,10 @@ function keepsTarget(
     const { name, labels = {} } = instance.metadata;
     const seen = (instance.status?.addresses ?? []).map(({ address }) => address);
     const nic = { instance: name, namespace, labels, addresses: [...known, ...seen] };
-    return choosesInstance(forward, name, labels) || findTargetAddress(forward, nic) !== undefined;
+    return targetsInstance(forward, name, labels) || findTargetAddress(forward, nic) !== undefined;
   };
   const isOnNetwork = (instance: Instance): boolean =>
-    expandPresent(instance, (name) => view.get(profiles, { namespace, name }))
+    expandWithExistingProfiles(instance, (name) => view.get(profiles, { namespace, name }))
       .devices.values()
       .some(({ nic }) => nic?.network === network);
   // The present targets are checked first, so that most writes need not read the whole namespace.
@@ -113,7 +113,7 @@ function keepsTarget(
 }
 
 function runsAfterwards(scenario: Scenario, instance: Instance): boolean {
-  if (isDeleting(instance.metadata) || wantsFrozen(instance.spec) || !isWantedUp({ stored: instance }))
+  if (isDeleting(instance.metadata) || wantsFrozen(instance.spec) || !shouldBeRunning({ stored: instance }))
     return false;
   return !scenario
     .effectsOf(instances, instance.metadata)

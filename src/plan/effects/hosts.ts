@@ -10,9 +10,9 @@ import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import type { ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { Scenario } from '../scenario.ts';
-import { compareInputs, listNewProblem, readInputs } from './input-effects.ts';
-import { readOnHost, type HostView } from './host-view.ts';
-import { compareOnHost, listNicOutages } from './instance-effects.ts';
+import { compareInputs, listNewInputProblems, readInputs } from './input-effects.ts';
+import { readHostInstanceView, type HostInstanceView } from './host-instance-view.ts';
+import { forecastInstanceChange, listNicOutages } from './instance-effects.ts';
 import type { NicOutage } from './nic-outages.ts';
 
 /** The InstanceSet that changes each instance in place, by the key of the instance. It also restarts them where that is needed. */
@@ -24,7 +24,7 @@ export type NicOutages = ReadonlyMap<string, readonly NicOutage[]>;
 const instancesPerTurn = 200;
 
 /** Records what the host agents would do to these instances, which are given in their state after the writes. */
-export async function followHosts(
+export async function forecastHostAgentActions(
   scenario: Scenario,
   candidates: readonly Instance[],
   inPlace: InPlaceUpdates,
@@ -48,14 +48,14 @@ function followHost(
   if (earlier?.status?.member === undefined || earlier.metadata.uid !== instance.metadata.uid) return [];
   const settings = new Array<KubernetesObject>();
   const sources = new Array<KubernetesObject>();
-  const after = readOnHost(instance, trackWritten(scenario, view, settings));
+  const after = readHostInstanceView(instance, trackWritten(scenario, view, settings));
   const inputs = readInputs(after, trackWritten(scenario, view, sources));
   const isWritten = scenario.isWritten(kinds.instances, instance.metadata);
   if (!isWritten && settings.length + sources.length === 0) return [];
-  const before = readOnHost(earlier, scenario.before);
+  const before = readHostInstanceView(earlier, scenario.before);
   const listEffects = (resolved: ResolvedInputs): readonly Effect[] => [
     ...compareInputs(readInputs(after, scenario.before), resolved, after),
-    ...listNewProblem(readInputs(before, scenario.before), resolved),
+    ...listNewInputProblems(readInputs(before, scenario.before), resolved),
   ];
   const leadsTo = (effect: Effect, source?: KubernetesObject): boolean =>
     listEffects(readInputs(after, viewWithOnly(source, scenario.before, view))).some((one) =>
@@ -68,7 +68,7 @@ function followHost(
     noteEffect(scenario, instance, effect, source);
   }
   const cause = set ?? (isWritten ? undefined : pickCause(settings));
-  const effects = compareOnHost(before, after).map((one) => (set === undefined ? one : asRolledOut(one)));
+  const effects = forecastInstanceChange(before, after).map((one) => (set === undefined ? one : asRolledOut(one)));
   for (const effect of effects) noteEffect(scenario, instance, effect, cause);
   noteAwaitedNetworks(scenario, after);
   // A guest that boots again requests its addresses again.
@@ -77,8 +77,8 @@ function followHost(
 
 function noteOutages(
   scenario: Scenario,
-  before: HostView,
-  after: HostView,
+  before: HostInstanceView,
+  after: HostInstanceView,
   cause: KubernetesObject | undefined,
 ): readonly NicOutage[] {
   const outages = listNicOutages(before, after);
@@ -94,7 +94,7 @@ function noteOutages(
 }
 
 /** A deleted network keeps serving its instances. */
-function noteAwaitedNetworks(scenario: Scenario, { nics }: HostView): void {
+function noteAwaitedNetworks(scenario: Scenario, { nics }: HostInstanceView): void {
   const message =
     'instances use it, so it is deleted only after the last has left; no new instance can use it';
   for (const { network } of nics.values()) {

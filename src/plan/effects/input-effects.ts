@@ -3,10 +3,10 @@ import { configMaps, secrets } from '../../api/builtin.ts';
 import type { Effect } from '../../api/plan.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { resolveInputs, type ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
-import type { HostView } from './host-view.ts';
+import type { HostInstanceView } from './host-instance-view.ts';
 
 /** Returns the values that the instance gets from the Secrets and ConfigMaps of this view. */
-export function readInputs({ instance, expanded }: HostView, view: StoreView): ResolvedInputs {
+export function readInputs({ instance, expanded }: HostInstanceView, view: StoreView): ResolvedInputs {
   return resolveInputs(expanded, ({ kind, name }) => {
     const place = { ...instance.metadata, name };
     return kind === 'Secret' ? view.get(secrets, place) : view.get(configMaps, place);
@@ -17,7 +17,7 @@ export function findInputProblem({ problem }: ResolvedInputs): Effect | undefine
   return problem && { type: 'Blocked', message: problem.message };
 }
 
-export function listNewProblem(before: ResolvedInputs, after: ResolvedInputs): readonly Effect[] {
+export function listNewInputProblems(before: ResolvedInputs, after: ResolvedInputs): readonly Effect[] {
   const problem = before.problem === undefined ? findInputProblem(after) : undefined;
   return problem === undefined ? [] : [problem];
 }
@@ -29,7 +29,7 @@ export function listNewProblem(before: ResolvedInputs, after: ResolvedInputs): r
 export function compareInputs(
   { values: before }: ResolvedInputs,
   { values: after }: ResolvedInputs,
-  host: HostView,
+  host: HostInstanceView,
 ): readonly Effect[] {
   if (!host.isWantedUp) return [];
   const effects: Effect[] = [];

@@ -7,25 +7,25 @@ import type { Effect } from '../../api/plan.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { RuntimeSpec } from '../../hostagent/instance/driver.ts';
-import { buildSpec, isWantedUp, withLifecycle } from '../../hostagent/instance/plan-with-restarts.ts';
+import { buildSpec, shouldBeRunning, withLifecycle } from '../../hostagent/instance/plan-with-restarts.ts';
 import { findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
 import { decideLifecycle } from '../../hostagent/instance/start/decide-lifecycle.ts';
 import { describeChange } from '../describe-change.ts';
 import { compareDiskRequests } from './disk-effects.ts';
-import { findHostProblem, findNicProblem, type HostView } from './host-view.ts';
+import { findHostProblem, findNicProblem, type HostInstanceView } from './host-instance-view.ts';
 import { findNicOutage, type NicOutage } from './nic-outages.ts';
 
 /** Also true for an instance that is about to start, because it will run by the time of the apply. */
 export function isRunning(instance: Instance): boolean {
-  return instance.status?.member !== undefined && isWantedUp({ stored: instance });
+  return instance.status?.member !== undefined && shouldBeRunning({ stored: instance });
 }
 
-export function restartFor(reason: string): Effect {
+export function buildRestartEffect(reason: string): Effect {
   return { type: 'Restart', message: `restarted for ${reason}` };
 }
 
 /** Returns what the host agent would do when its view changes from `before` to `after`. */
-export function compareOnHost(before: HostView, after: HostView): readonly Effect[] {
+export function forecastInstanceChange(before: HostInstanceView, after: HostInstanceView): readonly Effect[] {
   const staysUp = before.isWantedUp && after.isWantedUp;
   const erasure = compareDiskRequests(before, after);
   const poolMove = findPoolMove(before, after);
@@ -35,14 +35,14 @@ export function compareOnHost(before: HostView, after: HostView): readonly Effec
     ...listRunChanges(before, after),
     erasure,
     poolMove,
-    staysUp ? (reason === undefined ? findPendingRestart(before, after) : restartFor(reason)) : undefined,
+    staysUp ? (reason === undefined ? findPendingRestart(before, after) : buildRestartEffect(reason)) : undefined,
     findNicProblem(after, before) ??
       (findHostProblem(before) === undefined ? findHostProblem(after) : undefined),
   ].filter((effect) => effect !== undefined);
 }
 
 /** Returns the connectivity that the instance loses if it keeps running. */
-export function listNicOutages(before: HostView, after: HostView): readonly NicOutage[] {
+export function listNicOutages(before: HostInstanceView, after: HostInstanceView): readonly NicOutage[] {
   const { status = {} } = before.instance;
   const isDown = ['Error', 'Pending', 'Stopped'].includes(status.state ?? 'Pending');
   if (isDown || !before.isWantedUp || !after.isWantedUp) return [];
@@ -54,7 +54,7 @@ export function listNicOutages(before: HostView, after: HostView): readonly NicO
   });
 }
 
-function findSettingChange(before: HostView, after: HostView): Effect | undefined {
+function findSettingChange(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
   const change = describeChange(readSettings(before, after), readSettings(after, before));
   const { uid = '' } = before.instance.metadata;
   const unplugged =
@@ -67,8 +67,8 @@ function findSettingChange(before: HostView, after: HostView): Effect | undefine
 }
 
 /** Returns the instance's spec with the profiles applied, and the settings of the networks that it is on in both views. */
-function readSettings(view: HostView, other: HostView): object {
-  const listNetworks = ({ parts }: HostView): readonly Network[] =>
+function readSettings(view: HostInstanceView, other: HostInstanceView): object {
+  const listNetworks = ({ parts }: HostInstanceView): readonly Network[] =>
     (parts?.devices ?? []).flatMap((device) => (device.type === 'nic' ? device.network : []));
   const common = new Set(listNetworks(other).map(keyOf));
   const irrelevant = { description: undefined, config: undefined, grants: undefined };
@@ -82,7 +82,7 @@ function readSettings(view: HostView, other: HostView): object {
   };
 }
 
-function listRunChanges(before: HostView, after: HostView): readonly Effect[] {
+function listRunChanges(before: HostInstanceView, after: HostInstanceView): readonly Effect[] {
   if (!after.isWantedUp) {
     if (!before.isWantedUp) return [];
     const stop: Effect = { type: 'Stop', message: 'stopped' };
@@ -97,7 +97,7 @@ function listRunChanges(before: HostView, after: HostView): readonly Effect[] {
 }
 
 /** Whether a stop ends an ephemeral instance. Simulates the agent seeing it run with the new spec, and then stopped. */
-function endsAtStop({ instance, expanded: settings }: HostView): boolean {
+function endsAtStop({ instance, expanded: settings }: HostInstanceView): boolean {
   const facts = {
     settings,
     bootId: instance.status?.hostBoot?.id ?? '',
@@ -108,7 +108,7 @@ function endsAtStop({ instance, expanded: settings }: HostView): boolean {
   return decideLifecycle(stopping, { ...facts, state: 'Stopped' }).ephemeral === 'Ended';
 }
 
-function findPoolMove(before: HostView, after: HostView): Effect | undefined {
+function findPoolMove(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
   const { spec, status } = after.instance;
   const named = before.parts?.pool.metadata.name;
   const pool = after.parts?.pool;
@@ -123,14 +123,14 @@ function findPoolMove(before: HostView, after: HostView): Effect | undefined {
   return { type: 'Move', ...(from !== undefined && { from }), to, message };
 }
 
-function findPendingRestart(before: HostView, after: HostView): Effect | undefined {
+function findPendingRestart(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
   const { atNextStart = [] } = compareSpecs(before, after) ?? {};
   if (atNextStart.length === 0) return undefined;
   return { type: 'NeedsRestart', message: `takes effect at the next start: ${atNextStart.join(', ')}` };
 }
 
-function compareSpecs(before: HostView, after: HostView): ReturnType<typeof findChanges> | undefined {
-  const build = ({ instance, parts }: HostView): RuntimeSpec | undefined =>
+function compareSpecs(before: HostInstanceView, after: HostInstanceView): ReturnType<typeof findChanges> | undefined {
+  const build = ({ instance, parts }: HostInstanceView): RuntimeSpec | undefined =>
     parts && buildSpec({ stored: instance, hostName: '', rootfs: '', parts });
   const runsWith = build(before);
   const wanted = build(after);

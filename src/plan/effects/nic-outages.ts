@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { networkSettings } from '../../api/defaults.ts';
 import type { InstanceStatus } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { parentOn } from '../../api/network/parent-network.ts';
+import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { canonicalSubnet, containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import type { NicView } from './nic-view.ts';
@@ -139,7 +139,7 @@ function readWiring(network: Network, member: string): Readonly<Record<string, u
   const { driver, mode, hwaddr, tunnelId, tunnelPort } = networkSettings(network).bridge;
   const { tunnelAddress } = network.spec.members?.find(({ name }) => name === member) ?? {};
   return {
-    parent: parentOn(network, member),
+    parent: parentInterfaceOn(network, member),
     'bridge.driver': driver,
     'bridge.mode': mode,
     'bridge.hwaddr': hwaddr,

@@ -9,7 +9,7 @@ import { isInRanges, usableRange } from '../../base/net/ipv4-ranges.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
 import type { ResolvedNic } from '../../hostagent/device/driver.ts';
 import { resolveNic } from '../../hostagent/device/nic.ts';
-import type { InstanceWorld } from '../../hostagent/instance/spec/resolve-instance.ts';
+import type { InstanceReferenceLookup } from '../../hostagent/instance/spec/resolve-instance.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
 import type { ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -28,7 +28,7 @@ export interface NicView {
 export function readNics(
   instance: Instance,
   { devices }: ExpandedInstance,
-  world: InstanceWorld,
+  world: InstanceReferenceLookup,
   view: StoreView,
 ): ReadonlyMap<string, NicView> {
   const { namespace = defaultNamespace, uid = '' } = instance.metadata;

@@ -1,9 +1,9 @@
 // Finds the writes that weaken the protection of another object: its healing, standby copy, backups or replication.
 import { isDeepStrictEqual } from 'node:util';
 import {
-  listVolumeParts,
-  isVolumePart,
-  type VolumePart,
+  listCapturedVolumes,
+  isCapturedVolumeSnapshot,
+  type CapturedVolume,
   isWritable,
 } from '../../api/capture/with-volumes.ts';
 import { describeLockPeriod } from '../../api/cluster/backup.ts';
@@ -24,28 +24,28 @@ import {
   transfers,
 } from '../../api/generated/resources.ts';
 import { healableCondition } from '../../api/healing/run-lease.ts';
-import { isCopiedIn, freshCondition } from '../../api/healing/standby.ts';
+import { isVolumeInStandbySync, standbyFreshCondition } from '../../api/healing/standby.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { type Resource, keyInNamespaceOf, keyOf, type ObjectName } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
-import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
-import { listWanted } from '../../backup/list-wanted.ts';
+import { listItemsToBackUp } from '../../backup/list-items-to-back-up.ts';
 import type { Clock } from '../../base/clock.ts';
-import { listCarriedVolumes, listLocalVolumes } from '../../controllers/views/carried-volumes.ts';
-import { viewFailure } from '../../controllers/views/failure-view.ts';
+import { listVolumesCopiedOnMove, listLocalVolumes } from '../../controllers/views/carried-volumes.ts';
+import { gatherHealingInputs } from '../../controllers/views/failure-view.ts';
 import type { World } from '../../controllers/views/world.ts';
 import { uidOf } from '../../hostagent/agent-tools.ts';
 import { predictCopy } from '../../operations/plan-copy.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { wantsHealing } from '../../reconcilers/healing/healable.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
-import { mapWriters } from '../../reconcilers/replicator/volume-writers.ts';
+import { mapVolumesToWriters } from '../../reconcilers/replicator/volume-writers.ts';
 import type { Scenario } from '../scenario.ts';
-import { expandIn } from './host-view.ts';
+import { expandProfilesInView } from './host-instance-view.ts';
 
-export function followProtection(scenario: Scenario): void {
+export function forecastProtectionLoss(scenario: Scenario): void {
   followCopies(scenario);
   followBackups(scenario);
   followLocks(scenario);
@@ -54,10 +54,10 @@ export function followProtection(scenario: Scenario): void {
   followVolumeParts(scenario);
 }
 
-/** Rules out the common writes, because `followHealing` needs the controllers' view of the whole cluster. */
+/** Rules out the common writes, because `forecastHealingChanges` needs the controllers' view of the whole cluster. */
 export function mayWeakenHealing(scenario: Scenario): boolean {
   const view = scenario.viewAfter();
-  const listVolumes = (one: Instance | undefined) => (one ? volumesOf(expandIn(view, one).devices) : []);
+  const listVolumes = (one: Instance | undefined) => (one ? volumesOf(expandProfilesInView(view, one).devices) : []);
   const isRelevant =
     scenario
       .listTransitions(instances)
@@ -76,27 +76,27 @@ export function mayWeakenHealing(scenario: Scenario): boolean {
     isRelevant &&
     scenario.store
       .range(prefixOf(instances))
-      .entries.some((entry) => mentions(entry, `"${healableCondition}"`))
+      .entries.some((entry) => storedBytesInclude(entry, `"${healableCondition}"`))
   );
 }
 
 /** Compares each instance's status with what the controllers would find after the writes. */
-export function followHealing(scenario: Scenario, world: World, clock: Clock): void {
-  const failure = viewFailure(world, clock);
+export function forecastHealingChanges(scenario: Scenario, world: World, clock: Clock): void {
+  const failure = gatherHealingInputs(world, clock);
   const renamed = new Set(
     scenario.listCreated(instances).map((one) => keyInNamespaceOf(one, one.spec.renamedFrom ?? '')),
   );
   for (const instance of world.informers.instances.list().filter(wantsHealing)) {
     if (scenario.isWritten(instances, instance.metadata) || renamed.has(keyOf(instance))) continue;
     const { copy, next = copy } = instance.status?.standby ?? {};
-    const carried = listCarriedVolumes(instance, world).map(keyOf);
+    const carried = listVolumesCopiedOnMove(instance, world).map(keyOf);
     const shared = listLocalVolumes(instance, world).find(
-      (one) => isCopiedIn(next, one) && !carried.includes(keyOf(one)),
+      (one) => isVolumeInStandbySync(next, one) && !carried.includes(keyOf(one)),
     );
     const healable = isTrue(instance.status, healableCondition)
       ? failure.evaluateHealable(instance)
       : undefined;
-    if (shared !== undefined && findCondition(instance.status, freshCondition)?.reason !== 'Incomplete')
+    if (shared !== undefined && findCondition(instance.status, standbyFreshCondition)?.reason !== 'Incomplete')
       noteRisk(scenario, instance, describeSharing(instance, shared.metadata.name));
     else if (healable?.status === 'False')
       noteRisk(scenario, instance, `it can no longer be healed: ${healable.message}`);
@@ -120,8 +120,8 @@ function followCopies(scenario: Scenario): void {
     if (spec.action !== 'Copy' || spec.of.kind !== instances.kind || spec.withVolumes === true) continue;
     const original = view.get(instances, { ...metadata, name: spec.of.name });
     if (original === undefined || !wantsHealing(original)) continue;
-    const attached = volumesOf(expandIn(view, predictCopy(operation, original)).devices);
-    const shared = volumesOf(expandIn(view, original).devices).find((name) => {
+    const attached = volumesOf(expandProfilesInView(view, predictCopy(operation, original)).devices);
+    const shared = volumesOf(expandProfilesInView(view, original).devices).find((name) => {
       const pool = view.get(storageVolumes, { ...metadata, name })?.spec.pool ?? '';
       return attached.includes(name) && !poolHas(view.get(storagePools, { name: pool }), 'multiMount');
     });
@@ -143,7 +143,7 @@ function followBackups(scenario: Scenario): void {
     new Set(
       listLasting(schedules, backupSchedules)
         .filter(({ spec }) => spec.schedule !== undefined && spec.suspend !== true)
-        .flatMap(({ spec }) => listWanted(objects, spec).map(({ uid }) => uid)),
+        .flatMap(({ spec }) => listItemsToBackUp(objects, spec).map(({ uid }) => uid)),
     );
   const before = listCovered(scenario.before);
   const after = listCovered(view);
@@ -192,7 +192,7 @@ function followWriters(scenario: Scenario): void {
   for (const namespace of new Set(changed.flatMap(({ after }) => after?.metadata.namespace ?? []))) {
     if (scenario.before.list(replicators, namespace).length === 0) continue;
     const read = (view: StoreView) =>
-      mapWriters({
+      mapVolumesToWriters({
         instances: listLasting(view, instances, namespace),
         getProfile: (name) => view.get(profiles, { namespace, name }),
       });
@@ -213,15 +213,15 @@ function followWriters(scenario: Scenario): void {
 }
 
 function followVolumeParts(scenario: Scenario): void {
-  const noteLoss = ({ name, namespace }: ObjectName, field: keyof VolumePart): void => {
+  const noteLoss = ({ name, namespace }: ObjectName, field: keyof CapturedVolume): void => {
     for (const whole of listLasting(scenario.viewAfter(), snapshots, namespace)) {
-      const part = listVolumeParts(whole).find((one) => one[field] === name);
+      const part = listCapturedVolumes(whole).find((one) => one[field] === name);
       if (part !== undefined)
         noteRisk(scenario, whole, `it can no longer be restored with volume ${part.name}`);
     }
   };
   for (const { before, after } of scenario.listTransitions(snapshots))
-    if (before !== undefined && after === undefined && isVolumePart(before))
+    if (before !== undefined && after === undefined && isCapturedVolumeSnapshot(before))
       noteLoss(before.metadata, 'snapshot');
   for (const { before, after } of scenario.listTransitions(storageVolumes))
     if (before !== undefined && after === undefined) noteLoss(before.metadata, 'name');

@@ -15,7 +15,7 @@ import type { Scenario } from '../scenario.ts';
 export type SendAsController = (request: ApiRequest) => Promise<void>;
 
 /** Returns the sets in the namespaces whose quota is changed or deleted. */
-export function listSetsWithOtherQuota(scenario: Scenario): readonly InstanceSet[] {
+export function listSetsWithChangedQuota(scenario: Scenario): readonly InstanceSet[] {
   const namespaces = scenario
     .listTransitions(resourceQuotas)
     .flatMap(({ before, after }) =>
@@ -29,7 +29,7 @@ export function listSetsWithOtherQuota(scenario: Scenario): readonly InstanceSet
 }
 
 /** Creates the replicas that a set lacks. Returns true if it lacked some and now has all, so that its rollout continues. */
-export async function createRefusedReplicas(
+export async function createMissingReplicas(
   scenario: Scenario,
   set: InstanceSet,
   { create, volumes }: ReplicasPlan,

@@ -3,12 +3,12 @@ import { apiError, isApiError } from '../../api/api-error.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import { findOwningSet, asAdopted } from '../../api/instance/instance-set.ts';
+import { findOwningSet, asAdoptedReplica } from '../../api/instance/instance-set.ts';
 import { retryAnnotation, instanceSetLabel } from '../../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, resourcePath, type Resource } from '../../api/resource.ts';
 import { isProtectedFromDeletion } from '../../apiserver/admission/protection.ts';
-import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
@@ -16,26 +16,26 @@ import { planReplicas } from '../../reconcilers/instanceset/plan-replicas.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { ApiRequest } from '../../runtime/request.ts';
 import type { Scenario } from '../scenario.ts';
-import { noteErasure } from './deletions.ts';
+import { recordDataErasure } from './deletions.ts';
 import type { InPlaceUpdates } from './hosts.ts';
-import { isRunning, restartFor } from './instance-effects.ts';
-import { createRefusedReplicas, listSetsWithOtherQuota, type SendAsController } from './refused-replicas.ts';
+import { isRunning, buildRestartEffect } from './instance-effects.ts';
+import { createMissingReplicas, listSetsWithChangedQuota, type SendAsController } from './refused-replicas.ts';
 
 // The number of replicas is limited, because each is an object in the plan's memory.
 const maxReplicas = 10_000;
 
 /** Carries out the end state of each set's rollout. Without `send`, writes skip admission and nothing is created. */
-export async function followSets(
+export async function forecastInstanceSetRollouts(
   scenario: Scenario,
   send: SendAsController | undefined,
 ): Promise<InPlaceUpdates> {
   const inPlace = new Map<string, InstanceSet>();
   const sets = [...listConcernedSets(scenario)];
   // A rollout that waits for a replica which the quota has rejected continues once that replica fits.
-  for (const set of listSetsWithOtherQuota(scenario)) {
+  for (const set of listSetsWithChangedQuota(scenario)) {
     if (send === undefined || sets.some((one) => keyOf(one) === keyOf(set))) continue;
     const plan = planReplicas(set, listOwned(scenario, set));
-    if (await createRefusedReplicas(scenario, set, plan, send)) sets.push(set);
+    if (await createMissingReplicas(scenario, set, plan, send)) sets.push(set);
   }
   if (sets.reduce((sum, { spec }) => sum + spec.replicas, 0) > maxReplicas)
     throw apiError(
@@ -49,7 +49,7 @@ export async function followSets(
     for (const { before, after } of plan.replace) await writer.replace(before, after);
     for (const { before, after } of plan.update)
       if (await writer.update(before, after)) inPlace.set(keyOf(after), set);
-    for (const instance of plan.restart) scenario.note(instance, restartFor('the rollout'), set);
+    for (const instance of plan.restart) scenario.note(instance, buildRestartEffect('the rollout'), set);
     for (const volume of plan.volumes)
       if (scenario.viewAfter().get(storageVolumes, volume.metadata) === undefined)
         await writer.create(storageVolumes, volume);
@@ -99,9 +99,9 @@ function listOwned({ store }: Scenario, set: InstanceSet): readonly Instance[] {
   const { namespace = '', name, uid = '' } = set.metadata;
   return store
     .range(`${prefixOf(instances)}${namespace}/`)
-    .entries.filter((entry) => mentions(entry, uid) || mentions(entry, `"${instanceSetLabel}":"${name}"`))
+    .entries.filter((entry) => storedBytesInclude(entry, uid) || storedBytesInclude(entry, `"${instanceSetLabel}":"${name}"`))
     .map(({ value }) => decodeStoredJson(value) as Instance) // validated when written
-    .map((instance) => asAdopted(set, instance) ?? instance)
+    .map((instance) => asAdoptedReplica(set, instance) ?? instance)
     .filter((instance) => findOwningSet(instance)?.uid === uid && !isDeleting(instance.metadata));
 }
 
@@ -147,7 +147,7 @@ class ReplicaWriter {
   async scaleDown(instance: Instance): Promise<void> {
     if (!(await this.#remove(instance))) return;
     this.#scenario.note(instance, { type: 'Delete', message: 'the set is scaled down' }, this.#set);
-    noteErasure(this.#scenario, instance, this.#set);
+    recordDataErasure(this.#scenario, instance, this.#set);
   }
 
   async replace(before: Instance, after: Instance): Promise<void> {
@@ -155,7 +155,7 @@ class ReplicaWriter {
     const when = this.#set.spec.paused === true ? ' when the set is resumed' : '';
     const message = `the root disk and its snapshots are erased, because the replica is replaced${when}`;
     if (before.status?.member !== undefined) this.#scenario.noteErasure(before, message, this.#set);
-    if (isRunning(before)) this.#scenario.note(before, restartFor('the rollout'), this.#set);
+    if (isRunning(before)) this.#scenario.note(before, buildRestartEffect('the rollout'), this.#set);
     await this.create(instances, after);
   }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { listVolumeParts } from '../../api/capture/with-volumes.ts';
-import { assessHold } from '../../api/cluster/upgrade-hold.ts';
+import { listCapturedVolumes } from '../../api/capture/with-volumes.ts';
+import { evaluateUpgradeHold } from '../../api/cluster/upgrade-hold.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
@@ -18,17 +18,17 @@ import type { Transfer } from '../../api/generated/transfer.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { restoresVolumes } from '../../api/operation.ts';
 import type { Resource } from '../../api/resource.ts';
-import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import type { Scenario } from '../scenario.ts';
 import { describeRestore } from './disk-effects.ts';
-import { followEncryption } from './encryption.ts';
-import { isRunning, restartFor } from './instance-effects.ts';
+import { forecastEncryptionChange } from './encryption.ts';
+import { isRunning, buildRestartEffect } from './instance-effects.ts';
 
 /** `before` is absent for a new object. */
 type Follower<T> = (scenario: Scenario, after: T, before: T | undefined) => void;
 
 /** Records the effects of objects and fields that ask for one action: Operations, Transfers, renames and the like. */
-export function followRequests(scenario: Scenario): void {
+export function forecastActionRequests(scenario: Scenario): void {
   const follow = <T extends KubernetesObject>(resource: Resource<T>, follower: Follower<T>): void => {
     for (const { before, after } of scenario.listTransitions(resource))
       if (after !== undefined) follower(scenario, after, before);
@@ -40,7 +40,7 @@ export function followRequests(scenario: Scenario): void {
   follow(clusters, followUpgrade);
   follow(clusters, followUpgradeHold);
   follow(clusters, followShutdown);
-  follow(clusters, followEncryption);
+  follow(clusters, forecastEncryptionChange);
 }
 
 function followShutdown(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
@@ -61,7 +61,7 @@ function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster |
   const held = before?.status?.upgradeHold;
   const wanted = after.spec?.upgradeHold;
   if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
-  const { message: end } = assessHold(after, scenario.viewAfter().list(members), held.level);
+  const { message: end } = evaluateUpgradeHold(after, scenario.viewAfter().list(members), held.level);
   const isEnding = wanted?.hours === 0 || wanted?.finish?.level === held.level;
   const message = `${isEnding ? `the feature level rises to ${held.level}` : end}; after that, the previous release can no longer be installed`;
   scenario.note(after, { type: 'Change', message });
@@ -88,11 +88,11 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
   const whole = restoresVolumes(operation.spec)
     ? view.get(snapshots, { ...operation.metadata, name: snapshot })
     : undefined;
-  for (const part of listVolumeParts(whole)) {
+  for (const part of listCapturedVolumes(whole)) {
     const volume = view.get(storageVolumes, { ...operation.metadata, name: part.name });
     if (volume !== undefined) scenario.noteErasure(volume, describeRestore(part.snapshot).message, operation);
   }
-  // Simulates the request that the controller hands to the member. `followHosts` finds its effects.
+  // Simulates the request that the controller hands to the member. `forecastHostAgentActions` finds its effects.
   const { name, uid = '' } = operation.metadata;
   if (action === 'Rebuild' || action === 'Restore')
     scenario.put(instances, {
@@ -102,7 +102,7 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
   if (action === 'ForceStop')
     scenario.put(instances, { ...instance, spec: { ...instance.spec, running: false } });
   if (action === 'Restart' && isRunning(instance))
-    scenario.note(instance, restartFor('the Operation'), operation);
+    scenario.note(instance, buildRestartEffect('the Operation'), operation);
 }
 
 function followTransfer(scenario: Scenario, transfer: Transfer, before: Transfer | undefined): void {
@@ -115,14 +115,14 @@ function followTransfer(scenario: Scenario, transfer: Transfer, before: Transfer
   const { to = transfer.spec.targetNamespace ?? '' } = transfer.spec;
   scenario.note(target, { type: 'Move', to, message: `transferred to ${to}` }, transfer);
   if (instance !== undefined && isRunning(instance) && live !== true)
-    scenario.note(instance, restartFor('the transfer'), transfer);
+    scenario.note(instance, buildRestartEffect('the transfer'), transfer);
   if (withoutSnapshots === true)
     scenario.note(target, { type: 'Erase', message: 'the snapshots are erased' }, transfer);
 }
 
 function followVolume(scenario: Scenario, after: StorageVolume, before: StorageVolume | undefined): void {
   if (before === undefined) return;
-  const { restore } = findDueRequests({ spec: after.spec, status: after.status });
+  const { restore } = findPendingDiskRequests({ spec: after.spec, status: after.status });
   if (restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore))
     scenario.noteErasure(after, describeRestore(restore.snapshot).message);
   const from = after.status?.member;
@@ -139,5 +139,5 @@ function followRename(scenario: Scenario, successor: Instance, before: Instance 
   if (former === undefined) return;
   const message = `renamed to ${successor.metadata.name}, which takes over its disk`;
   scenario.note(former, { type: 'Delete', message }, successor);
-  if (isRunning(former)) scenario.note(former, restartFor('the rename'), successor);
+  if (isRunning(former)) scenario.note(former, buildRestartEffect('the rename'), successor);
 }

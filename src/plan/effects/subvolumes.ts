@@ -15,10 +15,10 @@ import { predictCopy } from '../../operations/plan-copy.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
 import { findPool, isVolume, type Disk } from '../disk-places.ts';
 import type { Scenario } from '../scenario.ts';
-import { expandIn } from './host-view.ts';
+import { expandProfilesInView } from './host-instance-view.ts';
 
 /** Records the moves and copies that take a disk with nested subvolumes to a pool that cannot have them. */
-export function followSubvolumes(scenario: Scenario): void {
+export function forecastSubvolumeLoss(scenario: Scenario): void {
   const view = scenario.viewAfter();
   const check = (subject: KubernetesObject, source: Disk | undefined, to: string | undefined): void => {
     if (source === undefined) return;
@@ -58,10 +58,10 @@ function getDisk(
 
 /** Only the member can see subvolumes. Docker, which is their common user, needs `security.nesting`. */
 function mayHaveSubvolumes(view: StoreView, disk: Disk): boolean {
-  if (!isVolume(disk)) return expandIn(view, disk).security.nesting === true;
+  if (!isVolume(disk)) return expandProfilesInView(view, disk).security.nesting === true;
   return view
     .list(instances, disk.metadata.namespace)
-    .map((one) => expandIn(view, one))
+    .map((one) => expandProfilesInView(view, one))
     .some(
       ({ devices, security }) => security.nesting === true && volumesOf(devices).includes(disk.metadata.name),
     );

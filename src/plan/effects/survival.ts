@@ -6,7 +6,7 @@ import { survivableCondition } from '../../api/healing/survivable.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import type { Clock } from '../../base/clock.ts';
 import { gatherStandbyFacts } from '../../controllers/healing/standby.ts';
-import { listWorkloads, viewFailure } from '../../controllers/views/failure-view.ts';
+import { listWorkloads, gatherHealingInputs } from '../../controllers/views/failure-view.ts';
 import { findSharedPool } from '../../controllers/views/shared-storage.ts';
 import type { World } from '../../controllers/views/world.ts';
 import { planStandby } from '../../reconcilers/healing/standby.ts';
@@ -15,7 +15,7 @@ import type { Scenario } from '../scenario.ts';
 import type { StoredInformer } from '../stored-informer.ts';
 
 /** Records the workloads whose `spec.mustSurvive` is not met after the changes, unless it is not met now either. */
-export async function followSurvival(
+export async function forecastUnmetMustSurvive(
   scenario: Scenario,
   world: World,
   cache: StoredInformer<Instance>,
@@ -30,7 +30,7 @@ export async function followSurvival(
   );
   for (const [{ object }, { status, message }] of await evaluateSurvival(
     open,
-    viewFailure(world, clock),
+    gatherHealingInputs(world, clock),
     letOthersWork,
   ))
     if (status === 'False')

@@ -13,23 +13,23 @@ import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import {
   type StorageQuota,
-  chooseDrops,
-  listDroppable,
+  chooseTrashItemsToEvict,
+  listEvictableTrashItems,
   minFreeShare,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
-import { findPool, isVolume, type Disk, findPart } from '../disk-places.ts';
+import { findPool, isVolume, type Disk, findPoolMemberStatus } from '../disk-places.ts';
 import type { Scenario } from '../scenario.ts';
-import { expandIn } from './host-view.ts';
+import { expandProfilesInView } from './host-instance-view.ts';
 interface Need {
   readonly leastBytes: number;
   readonly mostBytes: number;
 }
 
 /** Records the items that new disks push out, and those that they may push out, because their size is not known yet. */
-export function followTrashDrops(scenario: Scenario): void {
+export function forecastTrashEvictions(scenario: Scenario): void {
   const view = scenario.viewAfter();
   const trash = view.list(trashItems);
   if (trash.length === 0) return;
@@ -38,8 +38,8 @@ export function followTrashDrops(scenario: Scenario): void {
   for (const disk of [...scenario.listCreated(instances), ...scenario.listCreated(storageVolumes)]) {
     const pool = findPool(view, disk) ?? '';
     const member = predictMember(scenario, disk);
-    const { totalBytes = 0, usedBytes = Infinity } = findPart(view, pool, member) ?? {};
-    const items = listDroppable(trash, pool, member);
+    const { totalBytes = 0, usedBytes = Infinity } = findPoolMemberStatus(view, pool, member) ?? {};
+    const items = listEvictableTrashItems(trash, pool, member);
     const need = estimateNeed(view, disk, member);
     const place = `${pool} ${member ?? ''}`;
     const leastBytes = (taken.get(place)?.leastBytes ?? usedBytes) + need.leastBytes;
@@ -47,7 +47,7 @@ export function followTrashDrops(scenario: Scenario): void {
     if (need.mostBytes === 0 || leastBytes - sumItemBytes(items) > totalBytes) continue;
     taken.set(place, { leastBytes, mostBytes });
     const choose = (bytes: number): readonly TrashItem[] =>
-      chooseDrops(items, bytes - (1 - minFreeShare) * totalBytes, quotas);
+      chooseTrashItemsToEvict(items, bytes - (1 - minFreeShare) * totalBytes, quotas);
     const certain = new Set(choose(leastBytes));
     const cause = `a new disk needs its space in pool ${pool}`;
     for (const item of certain)
@@ -64,7 +64,7 @@ function estimateNeed(view: StoreView, disk: Disk, member: string | undefined): 
   const pool = view.get(storagePools, { name: findPool(view, disk) ?? '' });
   const { size = pool?.spec.volumeSize } = isVolume(disk)
     ? disk.spec
-    : (findRootDisk(expandIn(view, disk).devices) ?? {});
+    : (findRootDisk(expandProfilesInView(view, disk).devices) ?? {});
   if (pool?.spec.lvm?.provisioning === 'Thick') {
     const bytes = parseBytes(size ?? '10GiB');
     return { leastBytes: bytes, mostBytes: bytes };
@@ -81,7 +81,7 @@ function estimateNeed(view: StoreView, disk: Disk, member: string | undefined): 
     )
       return { leastBytes: 0, mostBytes: 0 };
     // The store does not have the size of a disk, but it is no larger than all that its pool holds.
-    const { usedBytes = Infinity } = findPart(view, from, source.status?.member) ?? {};
+    const { usedBytes = Infinity } = findPoolMemberStatus(view, from, source.status?.member) ?? {};
     return { leastBytes: 0, mostBytes: Math.min(limitBytes, usedBytes) };
   }
   const name = isVolume(disk) ? disk.spec.from?.name : disk.spec.image;
@@ -106,6 +106,6 @@ function predictMember(scenario: Scenario, disk: Disk): string | undefined {
   const view = scenario.viewAfter();
   const user = view
     .list(instances, disk.metadata.namespace)
-    .find((one) => volumesOf(expandIn(view, one).devices).includes(disk.metadata.name));
+    .find((one) => volumesOf(expandProfilesInView(view, one).devices).includes(disk.metadata.name));
   return disk.spec.member ?? (user && (user.status?.member ?? predictMember(scenario, user)));
 }

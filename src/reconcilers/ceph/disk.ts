@@ -2,7 +2,7 @@ import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { inUseFinalizer } from '../../api/names.ts';
-import { findLackOfPlaces } from '../../api/storage/ceph.ts';
+import { findCephDiskShortage } from '../../api/storage/ceph.ts';
 import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { isOnline } from '../member/availability.ts';
@@ -57,7 +57,7 @@ function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   if (cluster === undefined || cluster.status?.ending === true) return undefined;
   const isForced = isForceRemoved(disk.metadata);
   if (osd !== undefined) {
-    const lack = findLackOfPlaces(cluster, deps.listDisks());
+    const lack = findCephDiskShortage(cluster, deps.listDisks());
     return blocked('Draining', `Deleting: ${lack ?? 'its data is moving to other disks'}`);
   }
   if (report === undefined && disk.status?.osd !== undefined && !isForced)

@@ -9,7 +9,7 @@ type CephStep = Step<Draft<CephCluster>, CephDeps>;
 
 const warningsShown = 5;
 
-export const redundant: CephStep = {
+export const redundantConditionStep: CephStep = {
   condition: 'Redundant',
   isBookkeeping: true,
   run({ status: { report: { copies = 0, failureDomain, monitors = [] } = {} } }) {
@@ -25,7 +25,7 @@ export const redundant: CephStep = {
   },
 };
 
-export const healthy: CephStep = {
+export const healthyConditionStep: CephStep = {
   condition: 'Healthy',
   run(draft, { listDisks, listMembers }) {
     const report = findReport(draft);
@@ -55,7 +55,7 @@ export const healthy: CephStep = {
   },
 };
 
-export const ready: CephStep = {
+export const readyConditionStep: CephStep = {
   condition: 'Ready',
   run(draft, { listMembers }) {
     const report = findReport(draft);

@@ -6,18 +6,18 @@ import type { InUseDeps } from '../in-use.ts';
 import { settled, type Step } from '../step.ts';
 import type { CephDeps } from './ceph-view.ts';
 
-export interface KeysDeps {
+export interface CephKeysDeps {
   /** Creates the missing keys. */
   readonly makeKeys: (signal: AbortSignal) => Promise<void>;
   readonly deleteKeys: (signal: AbortSignal) => Promise<void>;
 }
 
-export interface EndingDeps extends InUseDeps {
+export interface TeardownDeps extends InUseDeps {
   readonly resetPools: (signal: AbortSignal) => Promise<void>;
 }
 
 /** Creates keys only until the Ceph cluster is founded, because a Ceph cluster that has run would not accept new keys. */
-export const keys: Step<Draft<CephCluster>, KeysDeps> = {
+export const createCephKeysStep: Step<Draft<CephCluster>, CephKeysDeps> = {
   async run({ status }, { makeKeys, deleteKeys }, signal) {
     if (status.ending === true) await deleteKeys(signal);
     else if (status.founded !== true) await makeKeys(signal);
@@ -26,7 +26,7 @@ export const keys: Step<Draft<CephCluster>, KeysDeps> = {
 };
 
 /** Starts the teardown. No single deletion loses data: the cluster, every pool and every disk must all be deleted. */
-export const ending: Step<Draft<CephCluster>, EndingDeps> = {
+export const teardownStep: Step<Draft<CephCluster>, TeardownDeps> = {
   async run(draft, { listUsers, resetPools }, signal) {
     if (draft.status.ending === true || listUsers(draft).length > 0) return settled;
     // Pools remain only after a forced deletion. The next Ceph cluster must create them again.
@@ -37,7 +37,7 @@ export const ending: Step<Draft<CephCluster>, EndingDeps> = {
 };
 
 /** Lists the objects and members that block the deletion of the CephCluster. */
-export function viewUse({ getCluster, listDisks, listMembers, listPools }: CephDeps): InUseDeps {
+export function listDeletionBlockers({ getCluster, listDisks, listMembers, listPools }: CephDeps): InUseDeps {
   return {
     listUsers: ({ metadata }) => [
       // After a forced deletion the pools stay, and are recreated in the next Ceph cluster.

@@ -6,7 +6,7 @@ import { isMajority } from '../../api/storage/ceph.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
-import { isOnline, unavailability } from '../member/availability.ts';
+import { isOnline, findUnschedulableReason } from '../member/availability.ts';
 import { settled, type Step } from '../step.ts';
 import { findReport, type CephDeps } from './ceph-view.ts';
 
@@ -20,7 +20,7 @@ const timeoutMs = 10 * 60_000;
  * Chooses the members that run monitors, and the keeper, which sends Ceph's commands. Makes one change at a time, and
  * none that loses the quorum.
  */
-export const monitors: Step<Draft<CephCluster>, CephDeps> = {
+export const chooseMonitorsStep: Step<Draft<CephCluster>, CephDeps> = {
   run(draft, { isShuttingDown, listMembers, now }) {
     const { status } = draft;
     const members = listMembers();
@@ -77,7 +77,7 @@ function listSpares(seats: readonly Monitor[], members: readonly Member[]): Moni
   const domains = new Set(members.filter(isSeated).map(({ spec }) => spec.failureDomain));
   const crowding = ({ spec }: Member): number => Number(domains.has(spec.failureDomain));
   return members
-    .filter((member) => unavailability(member) === undefined && !isSeated(member))
+    .filter((member) => findUnschedulableReason(member) === undefined && !isSeated(member))
     .toSorted((a, b) => crowding(a) - crowding(b) || compareText(a.metadata.name, b.metadata.name))
     .flatMap(({ metadata: { name: member }, status }) => {
       // A member that still has monitor data is skipped: Ceph does not readmit a monitor whose data marks it as removed.

@@ -9,7 +9,7 @@ import type { CephDeps } from './ceph-view.ts';
 const order = ['mon', 'mgr', 'osd', 'mds'];
 
 /** Selects one outdated daemon to restart. Its member checks whether Ceph can spare the daemon at that moment. */
-export const restarts: Step<Draft<CephCluster>, CephDeps> = {
+export const rollingRestartStep: Step<Draft<CephCluster>, CephDeps> = {
   run({ status }, { listMembers }) {
     const parts = listMembers()
       .filter(isOnline)

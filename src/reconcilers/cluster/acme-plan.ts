@@ -6,18 +6,18 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 export type AcmeStatus = NonNullable<NonNullable<Cluster['status']>['acme']>;
 
 /** The stored certificate. */
-export interface HeldCertificate {
+export interface StoredCertificate {
   readonly domains: readonly string[];
   readonly directoryURL: string;
   readonly validFromMs: number;
   readonly expiresMs: number;
 }
 
-export interface AcmeWorld {
+export interface AcmePlanInputs {
   readonly settings: AcmeSettings;
   /** A digest of the ACME settings. */
   readonly digest: string;
-  readonly held: HeldCertificate | undefined;
+  readonly held: StoredCertificate | undefined;
   readonly status: AcmeStatus | undefined;
   readonly nowMs: number;
 }
@@ -41,7 +41,7 @@ const pause = { firstMs: 3 * minuteMs, longestMs: 6 * hourMs };
 // The longest rate limit of Let's Encrypt lasts a week. A longer requested delay is capped to that.
 const longestLimitMs = 7 * 24 * hourMs;
 
-export function planAcme(world: AcmeWorld): AcmePlan {
+export function planAcme(world: AcmePlanInputs): AcmePlan {
   const { settings, held, nowMs } = world;
   const { domains, directoryURL, agreeToTerms } = settings;
   if (domains.length === 0) return { kind: 'off' };
@@ -70,7 +70,7 @@ export function planAcme(world: AcmeWorld): AcmePlan {
 }
 
 function planAttempt(
-  { settings: { domains, directoryURL }, digest, status = {}, nowMs }: AcmeWorld,
+  { settings: { domains, directoryURL }, digest, status = {}, nowMs }: AcmePlanInputs,
   { expiresAt, isRenewal }: { readonly expiresAt: string | undefined; readonly isRenewal: boolean },
 ): AcmePlan {
   const isSame = status.settings === digest;
@@ -98,7 +98,7 @@ function planAttempt(
 export function renewalMs({
   validFromMs,
   expiresMs,
-}: Pick<HeldCertificate, 'expiresMs' | 'validFromMs'>): number {
+}: Pick<StoredCertificate, 'expiresMs' | 'validFromMs'>): number {
   return expiresMs - (expiresMs - validFromMs) / 3;
 }
 

@@ -1,8 +1,8 @@
 import {
   rotationCondition,
-  hasReached,
+  hasReachedRotationStep,
   type RotationStep,
-  type RotationView,
+  type PublicRotationState,
 } from '../../api/cluster/authority.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -11,10 +11,10 @@ import { isOnline } from '../member/availability.ts';
 import type { Outcome, Step } from '../step.ts';
 
 /** The next step of a CA rotation. `finish` means that every member has applied the last step. */
-export type RotationMove = 'finish' | Extract<RotationStep, 'Canceled' | 'Ended' | 'Signing'>;
+export type NextRotationAction = 'finish' | Extract<RotationStep, 'Canceled' | 'Ended' | 'Signing'>;
 
 export interface RotationVerdict {
-  readonly next?: RotationMove;
+  readonly next?: NextRotationAction;
   /** Online members that have not applied the step. The next step waits for them. */
   readonly missing: readonly string[];
   /** Offline members that have not applied the step. Only the end of the rotation waits for them. */
@@ -26,14 +26,14 @@ export interface CaRotationDeps {
   /** Returns the actual members. A Member object may exist before its host joins, or appear after it. */
   readonly memberNames: () => readonly string[];
   /** Returns undefined if the CA has never been rotated. */
-  readonly exchange: () => RotationView | undefined;
+  readonly exchange: () => PublicRotationState | undefined;
   /** Does nothing if the rotation has changed since `from`. */
-  readonly advanceRotation: (from: RotationView, move: RotationMove, signal: AbortSignal) => Promise<void>;
+  readonly advanceRotation: (from: PublicRotationState, move: NextRotationAction, signal: AbortSignal) => Promise<void>;
   readonly nowMs: () => number;
 }
 
 /** The controllers' interface to the CA rotation, provided by the daemon. */
-export interface AuthorityControl extends Pick<
+export interface CaRotationControl extends Pick<
   CaRotationDeps,
   'advanceRotation' | 'exchange' | 'memberNames'
 > {
@@ -43,14 +43,14 @@ export interface AuthorityControl extends Pick<
 
 /** Returns the next step of the rotation, if it is due, and the members that have not applied the current one. */
 export function decideRotation(
-  view: RotationView,
+  view: PublicRotationState,
   names: readonly string[],
   members: readonly Member[],
   nowMs: number,
 ): RotationVerdict {
   const all = names.map((name) => ({ name, member: members.find(({ metadata }) => metadata.name === name) }));
   const isThere = ({ member }: Expected): boolean => member !== undefined && isOnline(member);
-  const late = all.filter(({ member }) => member === undefined || !hasReached(member, view));
+  const late = all.filter(({ member }) => member === undefined || !hasReachedRotationStep(member, view));
   const namesOf = (some: readonly Expected[]) => some.map(({ name }) => name).toSorted();
   const missing = namesOf(late.filter(isThere));
   const away = namesOf(late.filter((one) => !isThere(one)));
@@ -64,11 +64,11 @@ interface Expected {
 }
 
 function chooseMove(
-  { step, endsAt, finishedAt }: RotationView,
+  { step, endsAt, finishedAt }: PublicRotationState,
   { missing, away }: RotationVerdict,
   isAnyOnline: boolean,
   nowMs: number,
-): RotationMove | undefined {
+): NextRotationAction | undefined {
   // The leader is always online, so if no member appears online, the statuses are not known yet.
   if (finishedAt !== undefined || missing.length > 0 || !isAnyOnline) return undefined;
   switch (step) {
@@ -97,7 +97,7 @@ export const caRotation: Step<Draft<Cluster>, CaRotationDeps> = {
 };
 
 /** The outcome is settled even while the rotation waits, so that it does not block the Cluster's later steps. */
-function describeRotation(view: RotationView, { missing, away }: RotationVerdict): Outcome {
+function describeRotation(view: PublicRotationState, { missing, away }: RotationVerdict): Outcome {
   const { step, id, endsAt, finishedAt } = view;
   const isKept = step === 'Returning' || step === 'Canceled';
   if (finishedAt !== undefined) {

@@ -12,7 +12,7 @@ export interface CertificatesDeps {
 const memberConditions = ['CertificateValid', 'APICertificateValid'] as const;
 
 /** Sums up the members' certificate conditions, so that an operator sees all upcoming expiries in one place. */
-export const certificates: Step<Draft<Cluster>, CertificatesDeps> = {
+export const certificateExpiryStep: Step<Draft<Cluster>, CertificatesDeps> = {
   condition: 'CertificatesValid',
   run(_cluster, { listMembers }) {
     const told = listMembers().flatMap(({ metadata, status }) =>

@@ -1,6 +1,6 @@
 import { lastAutomaticLevel } from '../../api/cluster/feature-level.ts';
 import { listFeaturesBetween } from '../../api/cluster/features.ts';
-import { assessHold, listJoined, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
+import { evaluateUpgradeHold, listJoinedMembers, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
@@ -27,7 +27,7 @@ const reportMs = 15_000;
 export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
   run(draft, deps) {
     const { status } = draft;
-    const members = listJoined(deps.listMembers());
+    const members = listJoinedMembers(deps.listMembers());
     const allowed = Math.min(deps.leaderLevel, findAllowedLevel(draft, members, deps));
     const current = Math.max(status.featureLevel ?? 0, allowed);
     if (current === 0) return settled;
@@ -37,7 +37,7 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
     status.upgradeHold = undefined;
     const level = Math.max(deps.leaderLevel, ...members.map(newestLevelOf));
     if (level <= current) return settled;
-    const { untilMs, message } = assessHold(draft, members, level);
+    const { untilMs, message } = evaluateUpgradeHold(draft, members, level);
     const until = untilMs === undefined ? undefined : formatTimestamp(untilMs);
     status.upgradeHold = { level, until, message, waiting: listFeaturesBetween(current, level) };
     return settled;
@@ -68,7 +68,7 @@ function findCommonLevel(members: readonly Member[]): number {
 
 function hasPeriodEnded(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): boolean {
   if (cluster.spec?.upgradeHold?.hours === 0) return true;
-  const { untilMs = Infinity } = assessHold(cluster, members, findCommonLevel(members));
+  const { untilMs = Infinity } = evaluateUpgradeHold(cluster, members, findCommonLevel(members));
   // After a power cut, every member is returning, although none was marked offline.
   return deps.nowMs() >= Math.max(untilMs, deps.leadingSinceMs + 4 * reportMs);
 }

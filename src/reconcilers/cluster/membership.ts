@@ -6,17 +6,17 @@ export interface MembershipDeps {
   readonly clusterId: string;
   readonly memberCount: () => number;
   /** Returns undefined if the Raft configuration is unknown. */
-  readonly nodes: () => readonly NodeView[] | undefined;
+  readonly nodes: () => readonly RaftNodeView[] | undefined;
 }
 
-export interface NodeView {
+export interface RaftNodeView {
   readonly name: string;
   readonly isVoter: boolean;
   readonly isLeader: boolean;
 }
 
 /** Reports the cluster's ID, its leader, and the numbers of members and voters. */
-export const membership: Step<Draft<Cluster>, MembershipDeps> = {
+export const membershipStatusStep: Step<Draft<Cluster>, MembershipDeps> = {
   run({ status }, { clusterId, memberCount, nodes }) {
     status.id = clusterId;
     status.memberCount = memberCount();

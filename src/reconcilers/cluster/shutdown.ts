@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster, ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member, MemberStatusShutdown } from '../../api/generated/member.ts';
-import type { BootOf } from '../../api/instance/boot-sequence.ts';
+import type { GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -15,7 +15,7 @@ type Shutdown = ClusterStatusShutdown;
 export interface ShutdownFacts {
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
-  readonly bootOf: BootOf;
+  readonly bootOf: GetBootSettings;
   /** Returns why no standby copy of the instance can be made now. */
   readonly findCopyProblem: (instance: Instance) => string | undefined;
   /** The `spec.shutdown` request that was already stored when the cluster started after all hosts were off. */

@@ -1,8 +1,8 @@
 import {
   findUpgradeObstacle,
   findUpgradeRefusal,
-  orderUpgrade,
-  type UpgradeWorld,
+  orderMembersForUpgrade,
+  type UpgradeInputs,
 } from '../../api/cluster/upgrade.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -35,7 +35,7 @@ const limitMinutes: Readonly<Record<Step | 'Between', number>> = {
 const settleMs = 15_000;
 
 /** Returns the next writes of an upgrade. Each step is stored in the status before it starts, so any leader can resume. */
-export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowMs: number): UpgradePlan {
+export function planUpgrade({ spec, status }: Cluster, world: UpgradeInputs, nowMs: number): UpgradePlan {
   const desired = spec?.upgrade;
   const before = status?.upgrade;
   if (desired === undefined) return cancel(before);
@@ -82,12 +82,12 @@ function takeUp(
 function chooseNext(
   { allowDowntime = false }: ClusterUpgrade,
   { member: _gone, step: _step, ...before }: ClusterStatusUpgrade,
-  world: UpgradeWorld,
+  world: UpgradeInputs,
   nowMs: number,
 ): ClusterStatusUpgrade {
   const { done = [] } = before;
   const since = formatTimestamp(nowMs);
-  const member = orderUpgrade(world.members, done)[0]?.metadata.name;
+  const member = orderMembersForUpgrade(world.members, done)[0]?.metadata.name;
   if (member === undefined)
     return { ...before, state: 'Completed', since, message: `upgraded: ${done.join(', ')}` };
   const refusal = findUpgradeRefusal(world.members, allowDowntime);
@@ -121,7 +121,7 @@ function advanceUpgrade(
   return { status: { ...moved, member: undefined, step: undefined, done: [...(before.done ?? []), member] } };
 }
 
-const moves: Readonly<Record<Step, (member: Member, desired: ClusterUpgrade, world: UpgradeWorld) => Move>> =
+const moves: Readonly<Record<Step, (member: Member, desired: ClusterUpgrade, world: UpgradeInputs) => Move>> =
   {
     Evacuating(member, { allowDowntime }, world) {
       const { metadata, spec } = member;

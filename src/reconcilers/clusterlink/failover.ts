@@ -11,7 +11,7 @@ import {
 } from '../../api/link/failover.ts';
 import { isUnmodifiedReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { findUnusable, groupFenceDevices } from '../healing/fence-groups.ts';
+import { findUnusableReason, groupFenceDevices } from '../healing/fence-groups.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
 export interface FailoverFacts {
@@ -19,7 +19,7 @@ export interface FailoverFacts {
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly volumesOf: (instance: Instance) => readonly StorageVolume[];
   readonly devices: readonly FenceDevice[];
-  /** How long `findSilence` has returned the same result on this leader. */
+  /** How long `findUnreachableSince` has returned the same result on this leader. */
   readonly silentMs: number;
   readonly nowMs: number;
 }
@@ -37,7 +37,7 @@ export interface FailoverVerdict {
 }
 
 /** Returns since when no remote member has responded, or undefined. A member that rejects our key counts as responding. */
-export function findSilence({ status }: ClusterLink): string | undefined {
+export function findUnreachableSince({ status }: ClusterLink): string | undefined {
   const ready = findCondition(status, 'Ready');
   const isSilent = ready?.reason === 'Unreachable' && status?.identityStatus === 'active';
   return isSilent ? ready.lastTransitionTime : undefined;
@@ -72,7 +72,7 @@ export function evaluateFailover(link: ClusterLink, facts: FailoverFacts): Failo
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
   if (stale !== undefined) return unarmed('ReplicasTooOld', stale);
   const what = `namespace ${namespaces.map((one) => one.metadata.name).join(', ')} when cluster ${metadata.name} has been unreachable for ${afterSeconds} s`;
-  if (findSilence(link) === undefined) return armed('Armed', `takes over ${what}`);
+  if (findUnreachableSince(link) === undefined) return armed('Armed', `takes over ${what}`);
   if (facts.silentMs < afterSeconds * 1_000) return armed('Waiting', `takes over ${what}`);
   return { ...armed(fencingReason, `powers off ${members.join(', ')}`), takeover: { namespaces, devices } };
 }
@@ -87,7 +87,7 @@ function listDevices({ metadata }: ClusterLink, member: string, { devices }: Fai
     ({ spec: { remote } }) => remote?.cluster === metadata.name && remote.member === member,
   );
   return groupFenceDevices(own)
-    .filter((group) => findUnusable(group) === undefined)
+    .filter((group) => findUnusableReason(group) === undefined)
     .flat();
 }
 

@@ -7,7 +7,7 @@ type Status = NonNullable<ClusterLink['status']>;
 export type RemoteMember = NonNullable<Status['members']>[number];
 
 /** The link has not been established yet. */
-export interface Pending {
+export interface PendingLink {
   readonly kind: 'pending';
   readonly reason: keyof typeof pendingRecheckMs;
   readonly message: string;
@@ -24,7 +24,7 @@ export interface LinkProbe {
 }
 
 /** The result of checking a link once. An inbound link probes nothing, and is `accepted`. */
-export type Finding = LinkProbe | Pending | { readonly kind: 'accepted'; readonly fingerprint: string };
+export type LinkCheckResult = LinkProbe | PendingLink | { readonly kind: 'accepted'; readonly fingerprint: string };
 
 export interface LinkStatusReport {
   readonly status: Status;
@@ -51,7 +51,7 @@ const pendingRecheckMs = {
 const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirmed', 'Waiting']);
 const maxNamed = 5;
 
-export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkStatusReport {
+export function describeLink(link: ClusterLink, finding: LinkCheckResult, nowMs: number): LinkStatusReport {
   const { conditionText, recheckMs, ...facts } = evaluate(finding);
   const status: Status = {
     ...facts,
@@ -79,7 +79,7 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
  * Returns `status.estate`. The last reported value is kept while the other cluster is unreachable. If its members disagree,
  * the result has the intersection of the namespaces to take over and the union of the members to fence.
  */
-function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, 'estate'> {
+function followEstate({ status }: ClusterLink, finding: LinkCheckResult): Pick<Status, 'estate'> {
   const [first, ...others] = (finding.kind === 'asked' ? finding.estates : undefined) ?? [];
   // A cluster that has deleted the link can no longer withdraw its failover scope, so the scope is dropped.
   const isRefused =
@@ -93,7 +93,7 @@ function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, '
 }
 
 function evaluate(
-  finding: Finding,
+  finding: LinkCheckResult,
 ): Status & { readonly conditionText: ConditionText; readonly recheckMs: number } {
   if (finding.kind === 'accepted') {
     return {

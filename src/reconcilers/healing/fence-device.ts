@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 
-export interface ConfirmedDeps {
+export interface TestFenceDeviceDeps {
   readonly getMember: (name: string) => Member | undefined;
   readonly getLink: (name: string) => ClusterLink | undefined;
   readonly listDevices: () => readonly FenceDevice[];
@@ -25,13 +25,13 @@ const good: Outcome = {
 };
 
 /** Tests a device while its member is online, so that a wrong password or a dead controller is found before a failure. */
-export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
+export const testFenceDeviceStep: Step<Draft<FenceDevice>, TestFenceDeviceDeps> = {
   condition: 'Ready',
   async run(device, deps, signal) {
     const { getLink, readPower } = deps;
     const { remote, member = remote?.member ?? '' } = device.spec;
     const isAlive = (): boolean =>
-      remote === undefined ? deps.isAlive(member) : listAnswering(getLink(remote.cluster)).includes(member);
+      remote === undefined ? deps.isAlive(member) : listActiveLinkMembers(getLink(remote.cluster)).includes(member);
     const missing = findMisconfigured(device, deps);
     if (missing !== undefined) return missing;
     const untried = isConfirmed(device)
@@ -54,7 +54,7 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
 
 function findMissing(
   { spec: { member = '', remote } }: FenceDevice,
-  deps: ConfirmedDeps,
+  deps: TestFenceDeviceDeps,
 ): Outcome | undefined {
   if (remote === undefined)
     return deps.getMember(member)
@@ -65,7 +65,7 @@ function findMissing(
     : blocked('LinkNotFound', `link "${remote.cluster}" does not exist`, true);
 }
 
-function findMisconfigured(device: FenceDevice, deps: ConfirmedDeps): Outcome | undefined {
+function findMisconfigured(device: FenceDevice, deps: TestFenceDeviceDeps): Outcome | undefined {
   const problem = device.spec.group === undefined ? undefined : findGroupProblem(device, deps.listDevices());
   return findMissing(device, deps) ?? (problem === undefined ? undefined : wait('GroupIncomplete', problem));
 }
@@ -93,11 +93,11 @@ export function findGroupProblem(
  */
 function findUnknownMember(
   { spec: { remote } }: FenceDevice,
-  { getLink }: ConfirmedDeps,
+  { getLink }: TestFenceDeviceDeps,
 ): Outcome | undefined {
   if (remote === undefined) return undefined;
   const link = getLink(remote.cluster);
-  const names = listAnswering(link);
+  const names = listActiveLinkMembers(link);
   if (names.length === 0 || names.length !== link?.status?.members?.length || names.includes(remote.member))
     return undefined;
   return wait(
@@ -106,7 +106,7 @@ function findUnknownMember(
   );
 }
 
-export function listAnswering(link: ClusterLink | undefined): readonly string[] {
+export function listActiveLinkMembers(link: ClusterLink | undefined): readonly string[] {
   return (link?.status?.members ?? []).flatMap(({ name, state }) => (state === 'Active' ? (name ?? []) : []));
 }
 

@@ -13,7 +13,7 @@ export function groupFenceDevices(devices: readonly FenceDevice[]): readonly Fen
 }
 
 /** Returns why the group must not be used, or undefined if it may. */
-export function findUnusable(group: FenceGroup): string | undefined {
+export function findUnusableReason(group: FenceGroup): string | undefined {
   const unconfirmed = group.find((device) => !isConfirmed(device));
   const problem =
     findGroupProblem(group[0], group) ?? (unconfirmed && 'it was not confirmed while the member was online');

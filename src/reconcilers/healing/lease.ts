@@ -32,7 +32,7 @@ export interface TakeoverFacts {
 }
 
 /** The instances of a member with a fence device are healed only once its host is off. */
-export function chooseTrust(
+export function chooseFencingRequirement(
   requiresFencing: boolean,
   devices: readonly FenceDevice[],
 ): TakeoverFacts['trusts'] {

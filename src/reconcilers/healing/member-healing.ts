@@ -1,10 +1,10 @@
 import type { HealingSettings } from '../../api/defaults.ts';
 import type { Member, MemberStatusHealing } from '../../api/generated/member.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { isDeclaredOff } from '../../api/healing/outage.ts';
+import { isConfirmedPoweredOff } from '../../api/healing/outage.ts';
 import { takeoverWaitMs } from './lease.ts';
 
-export type Healing = MemberStatusHealing;
+export type MemberHealingStatus = MemberStatusHealing;
 
 export interface MemberFacts {
   readonly settings: HealingSettings;
@@ -31,13 +31,13 @@ function computeBoundSeconds({ spec }: Member, { thresholdMs }: HealingSettings)
 }
 
 /** Returns a member's healing state: Watched; Waiting, Fencing and Fenced while offline; Quarantined when it returns. */
-export function evaluateMember(member: Member, facts: MemberFacts): Healing | undefined {
+export function evaluateMemberHealing(member: Member, facts: MemberFacts): MemberHealingStatus | undefined {
   if (facts.settings.thresholdMs === 0) return undefined;
   const judged = isMemberOffline(member) ? evaluateAway(member, facts) : evaluatePresent(member);
   return { ...judged, boundSeconds: computeBoundSeconds(member, facts.settings) };
 }
 
-function evaluatePresent({ status }: Member): Healing {
+function evaluatePresent({ status }: Member): MemberHealingStatus {
   const { state = 'Watched', reconciled = false } = status?.healing ?? {};
   if (state === 'Watched' || state === 'Waiting' || reconciled) {
     return { state: 'Watched', message: 'its healable instances start elsewhere if it fails' };
@@ -48,10 +48,10 @@ function evaluatePresent({ status }: Member): Healing {
   };
 }
 
-function evaluateAway(member: Member, facts: MemberFacts): Healing {
+function evaluateAway(member: Member, facts: MemberFacts): MemberHealingStatus {
   const { state, switchedOffBy } = member.status?.healing ?? {};
   const hasBegun = state === 'Fencing' || state === 'Fenced';
-  const delay = hasBegun || isDeclaredOff(member) ? undefined : findDelay(member, facts);
+  const delay = hasBegun || isConfirmedPoweredOff(member) ? undefined : findDelay(member, facts);
   if (delay !== undefined) return { state: state === 'Quarantined' ? state : 'Waiting', message: delay };
   const proof = switchedOffBy === undefined ? {} : { switchedOffBy };
   return facts.areLeasesOver

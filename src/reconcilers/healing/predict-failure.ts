@@ -6,28 +6,28 @@ import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-re
 import type { Member } from '../../api/generated/member.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { findRunLease } from '../../api/healing/run-lease.ts';
-import { holdersOf } from '../../api/image/image-source.ts';
-import { sortByPriority, type BootOf } from '../../api/instance/boot-sequence.ts';
+import { membersWithImage } from '../../api/image/image-source.ts';
+import { sortByPriority, type GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import { hasCompleted, type FindDependency } from '../../api/instance/dependencies.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import type { StartBlocker } from '../../api/instance/start-blocker.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isDeleting } from '../finalizers.ts';
 import { quorumOf } from '../member/role-view.ts';
-import type { FindPlace } from '../placement/place.ts';
-import { orderWaiting } from '../placement/waiting-order.ts';
-import { findUnusable, groupFenceDevices } from './fence-groups.ts';
-import { chooseTrust, evaluateTakeover } from './lease.ts';
+import type { FindPlacement } from '../placement/place.ts';
+import { sortPendingInstances } from '../placement/waiting-order.ts';
+import { findUnusableReason, groupFenceDevices } from './fence-groups.ts';
+import { chooseFencingRequirement, evaluateTakeover } from './lease.ts';
 import { areMostUnreachable } from './member-healing.ts';
 import { orderRoundRobin } from './round-robin.ts';
-import { findRescue } from './rescue.ts';
+import { findHealingTarget } from './rescue.ts';
 
 export interface FailureDeps {
   readonly listMembers: () => readonly Member[];
   readonly instancesOn: (member: string) => readonly Instance[];
-  readonly findPlace: FindPlace;
+  readonly findPlace: FindPlacement;
   readonly evaluateHealable: (instance: Instance) => ConditionText | undefined;
-  readonly bootOf: BootOf;
+  readonly bootOf: GetBootSettings;
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
   readonly findDependency: FindDependency;
   readonly requiresFencing: () => boolean;
@@ -58,7 +58,7 @@ export interface Failure {
 export function predictFailure(lost: readonly string[], deps: FailureDeps): Failure {
   const members = deps.listMembers();
   const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
-  const quorumProblem = evaluateLoss(lost, members);
+  const quorumProblem = findQuorumLossReason(lost, members);
   const storage = deps.findStorageLoss(away);
   const listOn = (member: string) => deps.instancesOn(member).filter(({ metadata }) => !isDeleting(metadata));
   const outcomes = new Map<Instance, Outcome>();
@@ -89,7 +89,7 @@ export function predictFailure(lost: readonly string[], deps: FailureDeps): Fail
 }
 
 /** Returns why the failure would lose the quorum, if so. Unlike an evacuated member, a failed one cannot hand over its vote. */
-export function evaluateLoss(lost: readonly string[], members: readonly Member[]): string | undefined {
+export function findQuorumLossReason(lost: readonly string[], members: readonly Member[]): string | undefined {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const online = voters.filter(
     ({ metadata, status }) => !lost.includes(metadata.name) && isTrue(status, 'Online'),
@@ -130,7 +130,7 @@ function findCommonObstacle(
 
 /** Sorts instances as the healing controller does, because the order decides which one gets the last capacity. */
 function orderLikeHealer(instances: readonly Instance[], { bootOf, evaluateHealable }: FailureDeps) {
-  const cases = sortByPriority(orderWaiting(instances), (one) => bootOf(one).priority).map((instance) => ({
+  const cases = sortByPriority(sortPendingInstances(instances), (one) => bootOf(one).priority).map((instance) => ({
     instance,
     healable: evaluateHealable(instance),
   }));
@@ -153,7 +153,7 @@ function findOutcome(
       'Unconfirmed',
       'the cluster could not verify that it has stopped until you confirm that its host is off',
     );
-  const place = findRescue(instance, healable, deps.findPlace);
+  const place = findHealingTarget(instance, healable, deps.findPlace);
   if (place.kind === 'none') return down(place.reason, `no member can take it: ${place.message}`);
   const { disk, member: to } = place;
   if (disk === 'Image' && !hasImageSource(deps.imageOf(instance), away))
@@ -175,13 +175,13 @@ function describeUnhealed({ spec }: Instance): string {
 function isStopProvable(instance: Instance, { fenceDevicesOf, requiresFencing }: FailureDeps): boolean {
   const devices = fenceDevicesOf(instance.status?.member ?? '');
   const lease = { heldBy: 'Guard' as const, epoch: 0, ...findRunLease(instance), revocation: 'supposed' };
-  const isOff = groupFenceDevices(devices).some((group) => findUnusable(group) === undefined);
-  const trusts = chooseTrust(requiresFencing(), devices);
+  const isOff = groupFenceDevices(devices).some((group) => findUnusableReason(group) === undefined);
+  const trusts = chooseFencingRequirement(requiresFencing(), devices);
   return evaluateTakeover(lease, { revokedMs: Infinity, trusts, isOff }) === 'Stopped';
 }
 
 function hasImageSource(image: Image | undefined, away: ReadonlySet<string>): boolean {
-  return image !== undefined && holdersOf(image).some((member) => !away.has(member));
+  return image !== undefined && membersWithImage(image).some((member) => !away.has(member));
 }
 
 /** Applies `spec.boot.after`: a healed instance does not start while one of its dependencies is down. */

@@ -1,27 +1,27 @@
 import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStatusHealed } from '../../api/generated/instance.ts';
-import { describeHealed } from '../../api/healing/describe-healed.ts';
-import { locateCopy } from '../../api/healing/standby.ts';
+import { describeDiskAfterHealing } from '../../api/healing/describe-disk-after-healing.ts';
+import { locateStandbyCopy } from '../../api/healing/standby.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
-import { exchangeDisks } from '../instance/pool-change.ts';
-import type { FindPlace, Place, PlacementRequest } from '../placement/place.ts';
+import { swapRootAndSpareDisk } from '../instance/pool-change.ts';
+import type { FindPlacement, PlacementResult, PlacementRequest } from '../placement/place.ts';
 
 type Disk = NonNullable<InstanceStatusHealed['disk']>;
 
-export interface Rescue {
+export interface HealingTarget {
   readonly member: string;
   readonly disk: Disk;
 }
 
 /** Returns the member on which to heal an instance, and the newest disk that is available for it. */
-export function findRescue(
+export function findHealingTarget(
   instance: Instance,
   healable: ConditionText | undefined,
-  findPlace: FindPlace,
-): Place & Pick<Rescue, 'disk'> {
+  findPlace: FindPlacement,
+): PlacementResult & Pick<HealingTarget, 'disk'> {
   const { move, sharedPool, standby } = instance.status ?? {};
   const ask = (disk: Disk, member?: string) => ({
     ...findPlace(instance, placementRequestFor(instance, disk, member)),
@@ -32,33 +32,33 @@ export function findRescue(
     const back = ask('Source', move?.from);
     if (back.kind === 'found' || healable?.reason === 'Moving') return back;
   }
-  return healable?.reason === 'HasStandby' ? ask('Standby', locateCopy(standby)?.member) : ask('Image');
+  return healable?.reason === 'HasStandby' ? ask('Standby', locateStandbyCopy(standby)?.member) : ask('Image');
 }
 
 /** Assigns the instance to another member. Returns the message for users. */
-export function healOn(
+export function reassignForHealing(
   { metadata, status }: Draft<Instance>,
-  { member, disk }: Rescue,
+  { member, disk }: HealingTarget,
   nowMs: number,
 ): string {
   const from = status.member ?? '';
   const epoch = (status.epoch ?? 0) + 1;
   const copiedAt = disk === 'Standby' ? status.standby?.copy?.at : undefined;
   if (disk === 'Source' && status.move?.pool !== undefined)
-    exchangeDisks(status, member, status.spareDisk?.pool);
+    swapRootAndSpareDisk(status, member, status.spareDisk?.pool);
   status.member = member;
   status.epoch = epoch;
   status.runLease = { epoch, unclaimed: true };
   status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
   if (disk === 'Standby') {
     status.setBackEpoch = epoch;
-    status.standby = locateCopy(status.standby);
+    status.standby = locateStandbyCopy(status.standby);
   }
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
   // Clearing the image digest makes the new member create a disk from the image.
   if (disk === 'Image') status.imageDigest = undefined;
-  const message = `member ${from} failed; on ${member} it is ${describeHealed(status.healed)}`;
+  const message = `member ${from} failed; on ${member} it is ${describeDiskAfterHealing(status.healed)}`;
   for (const type of ['Prepared', 'Running', 'Ready']) {
     reportCondition(metadata, status, type, { status: 'False', reason: 'Healing', message }, nowMs);
   }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isInGroups } from '../../api/access/restriction.ts';
+import { isMemberInGroups } from '../../api/access/restriction.ts';
 import { describeCapture } from '../../api/capture/consistency.ts';
 import type { CaptureState } from '../../api/capture/evaluate-capture.ts';
 import { isTrue, type ConditionText } from '../../api/conditions.ts';
@@ -10,18 +10,18 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import {
   findFreshUntilMs,
-  findPromoted,
-  isSuperseded,
-  locateCopy,
-  readLineage,
+  findPromotedStandbyCopy,
+  isStandbyCopyObsolete,
+  locateStandbyCopy,
+  readDiskLineage,
   type Standby,
-  isCopiedIn,
+  isVolumeInStandbySync,
   describeUncopiedVolume,
 } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { unavailability } from '../member/availability.ts';
-import type { FindPlace } from '../placement/place.ts';
+import { findUnschedulableReason } from '../member/availability.ts';
+import type { FindPlacement } from '../placement/place.ts';
 
 export interface StandbyFacts {
   /** The pool of the instance's root disk, unless that pool is shared. */
@@ -38,7 +38,7 @@ export interface StandbyFacts {
   readonly allowedGroups?: readonly string[] | undefined;
   readonly getMember: (name: string) => Member | undefined;
   readonly listMembers: () => readonly Member[];
-  readonly findPlace: FindPlace;
+  readonly findPlace: FindPlacement;
   readonly nowMs: number;
 }
 
@@ -95,7 +95,7 @@ export function describeStandby(
 ): ConditionText | undefined {
   if (instance.spec.standby === undefined) return undefined;
   const { standby } = instance.status ?? {};
-  const { member = '', copy } = locateCopy(standby) ?? {};
+  const { member = '', copy } = locateStandbyCopy(standby) ?? {};
   const untilMs = findFreshUntilMs(instance);
   const why = problem ?? standby?.message;
   const progress = standby?.progress === undefined ? '' : `: ${standby.progress}`;
@@ -106,7 +106,7 @@ export function describeStandby(
       message: why ?? `its first copy is being created${progress}`,
     };
   const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})${why === undefined ? '' : `; ${why}`}`;
-  if (isSuperseded(copy, instance, volumes))
+  if (isStandbyCopyObsolete(copy, instance, volumes))
     return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };
   const incomplete = (cause: string): ConditionText => ({
     status: 'False',
@@ -115,7 +115,7 @@ export function describeStandby(
   });
   if (stranded !== undefined)
     return incomplete(`volume ${stranded} cannot be copied until it is detached from its other instances`);
-  const added = volumes.find((volume) => !isCopiedIn(copy, volume));
+  const added = volumes.find((volume) => !isVolumeInStandbySync(copy, volume));
   if (added !== undefined) return incomplete(`volume ${added.metadata.name} is not copied yet`);
   if (nowMs > untilMs) return { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
   const gap = describeUncopiedVolume(copy);
@@ -137,7 +137,7 @@ function withoutEndedShutdown(instance: Instance, { getMember, shutdown }: Stand
 
 /** Whether the standby copy is the instance's only disk, because its new member has not yet turned it into a root disk. */
 function isBeingPromoted(instance: Instance): boolean {
-  return findPromoted(instance) !== undefined && !isTrue(instance.status, 'Prepared');
+  return findPromotedStandbyCopy(instance) !== undefined && !isTrue(instance.status, 'Prepared');
 }
 
 function chooseMember(instance: Instance, desired: InstanceStandby, facts: StandbyFacts): StandbyPlan {
@@ -147,9 +147,9 @@ function chooseMember(instance: Instance, desired: InstanceStandby, facts: Stand
     standby === undefined || standby.member === own ? undefined : facts.getMember(standby.member);
   if (keeper === undefined) return chooseAgain(instance, named, facts);
   const { name } = keeper.metadata;
-  const away = unavailability(keeper);
+  const away = findUnschedulableReason(keeper);
   // The instance would not be healed on a member that its namespace may not use.
-  if ((named ?? name) === name && isInGroups(keeper, facts.allowedGroups)) {
+  if ((named ?? name) === name && isMemberInGroups(keeper, facts.allowedGroups)) {
     if (away === undefined) return { standby };
     // The copy's member may only be restarting, which does not justify a full copy to another member.
     if (keeper.status?.awaitedSince !== undefined || facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
@@ -188,7 +188,7 @@ function withLastCopy(
   { status = {} }: Instance,
   { getMember }: StandbyFacts,
 ): Standby | undefined {
-  const last = locateCopy(status.standby);
+  const last = locateStandbyCopy(status.standby);
   if (last?.copy === undefined) return chosen;
   const { copy, ...place } = last;
   if (place.member === status.member || getMember(place.member) === undefined)
@@ -209,7 +209,7 @@ function withNextRound(
     name,
     uid,
     pool,
-    lineage: readLineage(status),
+    lineage: readDiskLineage(status),
   }));
   const last = next ?? copy;
   // The clock of an earlier leader may have been ahead.
@@ -222,14 +222,14 @@ function withNextRound(
     (shutdown !== undefined && last?.shutdown !== shutdown) ||
     (state === 'lost' && ageSeconds >= retrySeconds) ||
     (next === undefined && standby.former !== undefined) ||
-    isSuperseded(last, instance, facts.volumes) ||
+    isStandbyCopyObsolete(last, instance, facts.volumes) ||
     !isDeepStrictEqual(listUids(last?.volumes), listUids(volumes));
   // Rounds are identified by their timestamp, so they must be at least a second apart.
   const isDue = isOfNoUse
     ? ageSeconds >= 1
     : (next === undefined || state === 'unsound') && shutdown === undefined && ageSeconds >= everySeconds;
   if (!isDue) return standby;
-  const lineage = readLineage(instance.status);
+  const lineage = readDiskLineage(instance.status);
   return {
     ...standby,
     next: {

@@ -8,7 +8,7 @@ import { describeUncopiedVolume } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { keyOf } from '../../api/resource.ts';
 import {
-  evaluateLoss,
+  findQuorumLossReason,
   predictFailure,
   type Failure,
   type FailureDeps,
@@ -16,7 +16,7 @@ import {
 } from './predict-failure.ts';
 
 /** The failure of one member, or of all members of one failure domain. */
-export interface Loss {
+export interface FailureScenario {
   readonly scope: 'FailureDomain' | 'Member';
   readonly name: string;
   readonly members: readonly string[];
@@ -29,28 +29,28 @@ export interface Workload {
   readonly instances: readonly Instance[];
 }
 
-export function listLosses(members: readonly Member[]): readonly Loss[] {
+export function listFailureScenarios(members: readonly Member[]): readonly FailureScenario[] {
   const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name).toSorted();
   const domains = Map.groupBy(members, ({ spec }) => memberSettings(spec).failureDomain);
   return [
-    ...namesOf(members).map((name): Loss => ({ scope: 'Member', name, members: [name] })),
-    ...[...domains].map(([name, own]): Loss => ({ scope: 'FailureDomain', name, members: namesOf(own) })),
+    ...namesOf(members).map((name): FailureScenario => ({ scope: 'Member', name, members: [name] })),
+    ...[...domains].map(([name, own]): FailureScenario => ({ scope: 'FailureDomain', name, members: namesOf(own) })),
   ];
 }
 
-export function covers({ object }: Workload, { scope }: Loss): boolean {
+export function mustSurviveScenario({ object }: Workload, { scope }: FailureScenario): boolean {
   return scope === 'Member' || object.spec.mustSurvive?.loss === 'FailureDomain';
 }
 
 /** Returns why the workload would not survive the failure, or undefined. The text names no object of another namespace. */
-export function findUnmet(
+export function findSurvivalProblem(
   { object, instances }: Workload,
   { fates }: Pick<Failure, 'fates'>,
 ): string | undefined {
   const placed = instances.filter(({ status }) => status?.member !== undefined);
   const down = placed.filter((one) => !survives(one, fates.get(keyOf(one))));
   const why = down[0] && fates.get(keyOf(down[0]))?.message;
-  if (!isSet(object)) return placed.length === 0 ? 'it has no member yet' : why;
+  if (!isInstanceSet(object)) return placed.length === 0 ? 'it has no member yet' : why;
   const { minReplicas = 1 } = object.spec.mustSurvive ?? {};
   const left = placed.filter((one) => shouldRun(one) && !down.includes(one)).length;
   if (left >= minReplicas) return undefined;
@@ -72,16 +72,16 @@ export async function evaluateSurvival(
   const refuse = (workload: Workload, message: string) =>
     verdicts.set(workload, { status: 'False', reason: 'WouldNotSurvive', message });
   for (const workload of workloads) {
-    const why = findUnmet(workload, { fates: new Map() });
+    const why = findSurvivalProblem(workload, { fates: new Map() });
     if (why !== undefined) refuse(workload, why);
   }
-  for (const loss of listLosses(deps.listMembers())) {
-    const open = workloads.filter((one) => !verdicts.has(one) && covers(one, loss));
+  for (const loss of listFailureScenarios(deps.listMembers())) {
+    const open = workloads.filter((one) => !verdicts.has(one) && mustSurviveScenario(one, loss));
     if (!mayAffect(loss, open, deps)) continue;
     const failure = predictFailure(loss.members, deps);
     const what = `${loss.scope === 'Member' ? 'member' : 'failure domain'} ${loss.name}`;
     for (const workload of open) {
-      const why = findUnmet(workload, failure);
+      const why = findSurvivalProblem(workload, failure);
       if (why !== undefined) refuse(workload, `if ${what} fails: ${why}`);
     }
     await pause();
@@ -94,16 +94,16 @@ export async function evaluateSurvival(
 }
 
 /** Whether the failure could affect any workload. A cheap check that avoids simulating the placement of a member's instances. */
-function mayAffect({ members: lost }: Loss, workloads: readonly Workload[], deps: FailureDeps): boolean {
+function mayAffect({ members: lost }: FailureScenario, workloads: readonly Workload[], deps: FailureDeps): boolean {
   if (workloads.length === 0) return false;
   const members = deps.listMembers();
   const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
   return (
     workloads.some(({ instances }) => instances.some(({ status }) => lost.includes(status?.member ?? ''))) ||
-    (evaluateLoss(lost, members) ?? deps.findStorageLoss(away)) !== undefined
+    (findQuorumLossReason(lost, members) ?? deps.findStorageLoss(away)) !== undefined
   );
 }
 
-export function isSet(object: Instance | InstanceSet): object is InstanceSet {
+export function isInstanceSet(object: Instance | InstanceSet): object is InstanceSet {
   return 'template' in object.spec;
 }

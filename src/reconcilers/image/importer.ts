@@ -1,5 +1,5 @@
 import type { Image } from '../../api/generated/image.ts';
-import { isRefreshWanted, holdersOf } from '../../api/image/image-source.ts';
+import { isRefreshWanted, membersWithImage } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';
@@ -12,14 +12,14 @@ export interface ImporterDeps {
 }
 
 /** Chooses the member that downloads the image or receives its upload, and replaces that member if it goes offline. */
-export const importer: Step<Draft<Image>, ImporterDeps> = {
+export const chooseImportMemberStep: Step<Draft<Image>, ImporterDeps> = {
   run(draft, { listOnlineMembers, memberOfSnapshot }) {
     const { spec, status } = draft;
     if (spec.source.member !== undefined) {
       delete status.importer;
       return settled;
     }
-    const isHad = holdersOf(draft).length > 0;
+    const isHad = membersWithImage(draft).length > 0;
     if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft))) {
       // Only the snapshot's member can read the snapshot.
       const member = memberOfSnapshot(spec.source.snapshot);

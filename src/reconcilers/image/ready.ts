@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, nameSource, holdersOf } from '../../api/image/image-source.ts';
+import { importingMemberOf, formatImageSource, membersWithImage } from '../../api/image/image-source.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 
@@ -20,22 +20,22 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
       const message = `it was imported with digest ${status.digest}, and spec.digest does not replace its content; create another Image`;
       return { kind: 'blocked', reason: 'DigestMismatch', message, isStalled: true };
     }
-    const count = holdersOf(draft).length;
+    const count = membersWithImage(draft).length;
     if (count > 0)
       return { kind: 'settled', message: `${count} ${count === 1 ? 'member has' : 'members have'} it` };
     const trouble = findTrouble(draft);
     if (trouble !== undefined)
       return { kind: 'blocked', reason: 'ImportFailed', message: trouble, isStalled: true };
-    const importer = importerOf(draft);
+    const importer = importingMemberOf(draft);
     if (importer !== undefined && !hasMember(importer)) {
-      const message = `member ${importer}, which should import ${nameSource(draft)}, does not exist`;
+      const message = `member ${importer}, which should import ${formatImageSource(draft)}, does not exist`;
       return { kind: 'blocked', reason: 'MemberNotFound', message, isStalled: true };
     }
     const arriving = status.members?.find(({ name, state }) => name === importer && state === 'Fetching');
     const message =
       importer === undefined
-        ? `${nameSource(draft)} does not exist yet`
-        : `member ${importer} has not imported ${nameSource(draft)} yet`;
+        ? `${formatImageSource(draft)} does not exist yet`
+        : `member ${importer} has not imported ${formatImageSource(draft)} yet`;
     return { kind: 'blocked', reason: 'NotImported', message: arriving?.message ?? message };
   },
 };

@@ -1,9 +1,9 @@
 import { backupLabel } from '../../api/cluster/backup.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { importerOf, holdersOf, isRefreshWanted } from '../../api/image/image-source.ts';
+import { importingMemberOf, membersWithImage, isRefreshWanted } from '../../api/image/image-source.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 import { rankMembers } from './rank-members.ts';
 
@@ -42,11 +42,11 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
         : [];
     draft.status.wantedMembers = [...kept, ...added].toSorted();
 
-    const ready = new Set(holdersOf(draft).filter(isOnline));
+    const ready = new Set(membersWithImage(draft).filter(isOnline));
     const message = `${ready.size} of ${target} members have it`;
     if (ready.size >= target) return { kind: 'settled', message };
     const waitingFor = draft.status.wantedMembers.filter((name) => isOnline(name) && !ready.has(name));
-    return blocked('Replicating', `${message}; being copied to ${enumerate(waitingFor)}`);
+    return blocked('Replicating', `${message}; being copied to ${formatTruncatedNames(waitingFor)}`);
   },
 };
 
@@ -63,12 +63,12 @@ function keptMembers(
   draft: Draft<Image>,
   { hasMember, isWitness, listOnlineMembers, listUsingMembers }: ReplicasDeps,
 ): readonly string[] {
-  const names = [...holdersOf(draft), importerOf(draft) ?? '', ...(draft.status.wantedMembers ?? [])];
+  const names = [...membersWithImage(draft), importingMemberOf(draft) ?? '', ...(draft.status.wantedMembers ?? [])];
   const isHost = (name: string): boolean => isWitness?.(name) !== true;
   // A member that has become a witness keeps its copy while no online host has one, or it is the source of updates.
   const isIrreplaceable = (name: string): boolean =>
-    !holdersOf(draft).some((holder) => listOnlineMembers().includes(holder)) ||
-    (name === importerOf(draft) && (draft.spec.autoUpdate === true || isRefreshWanted(draft)));
+    !membersWithImage(draft).some((holder) => listOnlineMembers().includes(holder)) ||
+    (name === importingMemberOf(draft) && (draft.spec.autoUpdate === true || isRefreshWanted(draft)));
   const kept = names.filter(
     (name) => isHost(name) || (isIrreplaceable(name) && draft.status.wantedMembers?.includes(name) !== false),
   );

@@ -17,7 +17,7 @@ const quietMs = 1_500;
  * Returns how much longer to defer the status of a deletion. Most deletions end by then, and the write would conflict
  * with the member's last one.
  */
-export function findQuietMs(
+export function findStatusDeferralMs(
   { deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>,
   nowMs: number,
 ): number | undefined {
@@ -27,7 +27,7 @@ export function findQuietMs(
 }
 
 /** Reports what a deletion waits for. The agents of the members that have the instance do the work. */
-export const deletion: Step<Draft<Instance>, DeletionDeps> = {
+export const deletionStatusStep: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',
   run({ status }, { getMember }) {
     // The condition never becomes True, because the object is gone once the deletion is done.

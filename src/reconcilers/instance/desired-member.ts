@@ -20,7 +20,7 @@ export function findDesiredMember({
 }
 
 /** Whether the spec names this member or, if it names no member, a group that contains it. */
-export function isRequested({ spec }: Instance, name: string, getMember: GetMember): boolean {
+export function isMemberRequested({ spec }: Instance, name: string, getMember: GetMember): boolean {
   const { member, clusterGroup } = spec.placement ?? {};
   if (member !== undefined || clusterGroup === undefined) return member === name;
   const found = getMember(name);
@@ -28,10 +28,10 @@ export function isRequested({ spec }: Instance, name: string, getMember: GetMemb
 }
 
 /** Records that the instance has reached its requested member group, so that regrouping members later does not restart it. */
-export function noteGroup(draft: Draft<Instance>, getMember: GetMember): void {
+export function recordReachedMemberGroup(draft: Draft<Instance>, getMember: GetMember): void {
   const { spec, status } = draft;
   const { member, clusterGroup } = spec.placement ?? {};
   if (member !== undefined || clusterGroup !== status.clusterGroup) delete status.clusterGroup;
   if (member !== undefined || (status.move !== undefined && !isHandedOver(status.move))) return;
-  if (isRequested(draft, status.member ?? '', getMember)) status.clusterGroup = clusterGroup;
+  if (isMemberRequested(draft, status.member ?? '', getMember)) status.clusterGroup = clusterGroup;
 }

@@ -2,11 +2,11 @@ import type { BackupRestore } from '../../api/generated/backup-restore.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
-import { findOverwrite, isMoveClaim, isQueued } from '../../api/instance/claim.ts';
+import { findBackupRestoreClaim, isMoveClaim, isMoveWaitingForClaim } from '../../api/instance/claim.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import { end } from '../move/end.ts';
+import { endMove } from '../move/end.ts';
 
-export interface HolderDeps {
+export interface ClaimHolderDeps {
   readonly listRestores: () => readonly BackupRestore[];
   /** Looks up an Operation in the instance's namespace. */
   readonly getOperation: (name: string) => Operation | undefined;
@@ -21,15 +21,15 @@ const maxQueuedMs = 10 * 60_000;
 
 /** Whether the instance has a claim that can outlive its holder or reach a deadline. */
 export function mayClaimExpire({ status }: Instance): boolean {
-  return (findOverwrite({ status }) ?? status?.operation ?? status?.move) !== undefined;
+  return (findBackupRestoreClaim({ status }) ?? status?.operation ?? status?.move) !== undefined;
 }
 
 /** Returns the status without the claims whose holder is gone or whose deadline has passed. */
-export function endExpiredClaims(instance: Instance, deps: HolderDeps): InstanceStatus {
+export function endExpiredClaims(instance: Instance, deps: ClaimHolderDeps): InstanceStatus {
   const status = { ...instance.status };
   const { claim: shown, move, operation } = status;
   const isOverdue = Date.parse(shown?.deadline ?? '') < deps.nowMs();
-  if (findOverwrite(instance) !== undefined) {
+  if (findBackupRestoreClaim(instance) !== undefined) {
     const holder = deps.listRestores().find(({ metadata }) => metadata.uid === shown?.uid);
     // After a failed undo or a recovery, only some disks may be overwritten, and the instance must not start on them.
     const isUnsafe = shown?.keepsStopped === true && holder?.status?.committed !== true;
@@ -41,9 +41,9 @@ export function endExpiredClaims(instance: Instance, deps: HolderDeps): Instance
   if (move === undefined || isHandedOver(move)) return status;
 
   const waitedMs =
-    isQueued(move) && move.reason !== 'Requested' ? deps.nowMs() - Date.parse(move.startedAt ?? '') : 0;
+    isMoveWaitingForClaim(move) && move.reason !== 'Requested' ? deps.nowMs() - Date.parse(move.startedAt ?? '') : 0;
   const fail = (message: string): void =>
-    end({ ...instance, status }, move, { result: 'Failed', message }, deps);
+    endMove({ ...instance, status }, move, { result: 'Failed', message }, deps);
   if (waitedMs > maxQueuedMs)
     fail(`it has not begun within ${maxQueuedMs / 60_000} minutes: ${move.message ?? ''}`);
   else if (isOverdue && isMoveClaim(shown)) fail('it has not ended by its deadline');

@@ -1,18 +1,18 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { locateCopy } from '../../api/healing/standby.ts';
-import { isQueued } from '../../api/instance/claim.ts';
+import { locateStandbyCopy } from '../../api/healing/standby.ts';
+import { isMoveWaitingForClaim } from '../../api/instance/claim.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
 import { cannotMoveReason, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
-import { begin, beginAgain, hasOtherDisks } from '../move/begin.ts';
-import { end, findEnding, findGraceMs } from '../move/end.ts';
+import { begin, restartMove, haveDisksChanged } from '../move/begin.ts';
+import { endMove, findMoveResult, findGraceMs } from '../move/end.ts';
 import type { MoveDeps } from '../move/move-deps.ts';
 import { findObstacle, findRetryMs, findTarget, findTargetObstacle } from '../move/obstacles.ts';
 import { settled, type Step } from '../step.ts';
-import { findDesiredMember, noteGroup } from './desired-member.ts';
-import { dropStaleClaim, exchangeDisks } from './pool-change.ts';
+import { findDesiredMember, recordReachedMemberGroup } from './desired-member.ts';
+import { clearStaleSpareDisk, swapRootAndSpareDisk } from './pool-change.ts';
 
 const capacityRecheckMs = 30_000;
 const queueRecheckMs = 1_000;
@@ -25,8 +25,8 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { status } = draft;
     if (status.move !== undefined) advance(draft, status.move, deps);
-    dropStaleClaim(status, (name) => deps.getMember(name) !== undefined);
-    noteGroup(draft, deps.getMember);
+    clearStaleSpareDisk(status, (name) => deps.getMember(name) !== undefined);
+    recordReachedMemberGroup(draft, deps.getMember);
     const to =
       status.move === undefined && findRetryMs(draft, deps) === 0 ? findTarget(draft, deps) : undefined;
     if (typeof to === 'string') {
@@ -41,7 +41,7 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
 export const retryMove: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { move: current } = draft.status;
-    if (current !== undefined && current.reason !== 'Requested' && isQueued(current))
+    if (current !== undefined && current.reason !== 'Requested' && isMoveWaitingForClaim(current))
       return { kind: 'waiting', reason: 'Moving', message: '', recheckMs: queueRecheckMs };
     if (findDesiredMember(draft) === undefined || (current !== undefined && !isHandedOver(current)))
       return settled;
@@ -56,9 +56,9 @@ export const retryMove: Step<Draft<Instance>, MoveDeps> = {
 
 function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const { status } = draft;
-  const ending = findEnding(draft, current, deps);
+  const ending = findMoveResult(draft, current, deps);
   if (ending !== undefined) {
-    end(draft, current, ending, deps);
+    endMove(draft, current, ending, deps);
     return;
   }
   if (isHandedOver(current)) return;
@@ -74,9 +74,9 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
     // instead, so that the controller can choose another member.
     status.move = enterPhase('controller', current, 'Pending', obstacle.message);
   } else if (obstacle !== undefined)
-    end(draft, current, { result: 'Failed', message: obstacle.message }, deps);
+    endMove(draft, current, { result: 'Failed', message: obstacle.message }, deps);
   else if (phase === 'Pending') begin(draft, current, deps);
-  else if (hasOtherDisks(draft, current, deps)) beginAgain(draft, current, deps);
+  else if (haveDisksChanged(draft, current, deps)) restartMove(draft, current, deps);
   else if (phase === 'Copied') handOver(draft, current, deps);
 }
 
@@ -97,8 +97,8 @@ function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): v
     );
   // Drop a standby copy on the source: healing has turned it into the instance's disk, and after the move its record would look
   // like a valid copy on another member.
-  if (locateCopy(status.standby)?.member === status.member) delete status.standby;
-  if (current.pool !== undefined) exchangeDisks(status, to, current.pool);
+  if (locateStandbyCopy(status.standby)?.member === status.member) delete status.standby;
+  if (current.pool !== undefined) swapRootAndSpareDisk(status, to, current.pool);
   status.member = to;
   status.epoch = (status.epoch ?? 0) + 1;
   if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };

@@ -3,13 +3,13 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { assumeNoStraysAnnotation } from '../../api/names.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { describePlacement } from '../placement/describe-placement.ts';
-import type { FindPlace, Place } from '../placement/place.ts';
+import type { FindPlacement, PlacementResult } from '../placement/place.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 
 export interface PlacementDeps {
-  readonly findPlace: FindPlace;
+  readonly findPlace: FindPlacement;
   /** Returns the member with a stray that the instance waits for. */
   readonly findStray: (instance: Instance) => string | undefined;
   /** The members that have not reported their strays since the database was recovered. */
@@ -57,7 +57,7 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
   },
 };
 
-function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps): Place {
+function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps): PlacementResult {
   const { from, placement: target } = draft.spec;
   // A copy is placed on its snapshot's member, unless the spec has a placement.
   if (from?.kind !== 'Snapshot' || Object.keys(target ?? {}).length > 0)
@@ -85,7 +85,7 @@ function describeLost(member: string): Outcome {
 
 function describeUnreported(members: readonly string[]): Outcome {
   const message =
-    `the database was recovered, and this instance may still run on a member that has not reported since: ${enumerate(members)}. ` +
+    `the database was recovered, and this instance may still run on a member that has not reported since: ${formatTruncatedNames(members)}. ` +
     `Start that member, remove it if it is lost, or skip it with "kubectl annotate member NAME ${assumeNoStraysAnnotation}=true"`;
   return { kind: 'waiting', reason: 'MembersNotReported', message, recheckMs: unreportedRecheckMs };
 }

@@ -12,7 +12,7 @@ export function findPoolChange(
 }
 
 /** On a move to member `to`: makes the copy in `pool` the root disk, and records the old shared disk as `status.spareDisk`. */
-export function exchangeDisks(status: InstanceStatus, to: string, pool: string | undefined): void {
+export function swapRootAndSpareDisk(status: InstanceStatus, to: string, pool: string | undefined): void {
   const { member = '', sharedPool, spareDisk } = status;
   status.sharedPool = spareDisk?.member === to && spareDisk.pool === pool ? pool : undefined;
   status.spareDisk = sharedPool === undefined ? undefined : { member, pool: sharedPool };
@@ -20,7 +20,7 @@ export function exchangeDisks(status: InstanceStatus, to: string, pool: string |
 }
 
 /** Clears `status.spareDisk`, a member's claim on a second copy, if that member is gone or the copy is now the root disk. */
-export function dropStaleClaim(status: InstanceStatus, hasMember: (name: string) => boolean): void {
+export function clearStaleSpareDisk(status: InstanceStatus, hasMember: (name: string) => boolean): void {
   const { sharedPool, spareDisk } = status;
   if (spareDisk !== undefined && (!hasMember(spareDisk.member) || spareDisk.pool === sharedPool))
     delete status.spareDisk;

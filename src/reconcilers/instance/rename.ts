@@ -1,9 +1,9 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { describeClaim, findClaim } from '../../api/instance/claim.ts';
+import { describeClaim, findDisruptionClaim } from '../../api/instance/claim.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
-import { readStay } from '../../api/placement/evacuation.ts';
+import { readEvacuationRecord } from '../../api/placement/evacuation.ts';
 import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -18,7 +18,7 @@ const recheckMs = 1_000;
 const maxNameLength = 253;
 
 /** Places an instance that takes over another one's disk on the member with that disk, regardless of its placement. */
-export const takeOver: Step<Draft<Instance>, RenameTargetDeps> = {
+export const placeRenameTargetStep: Step<Draft<Instance>, RenameTargetDeps> = {
   run({ metadata, spec: { renamedFrom }, status }, { getInstance }) {
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
     const former = getInstance(renamedFrom);
@@ -28,7 +28,7 @@ export const takeOver: Step<Draft<Instance>, RenameTargetDeps> = {
     }
     const { member, renamedTo } = former.status ?? {};
     if (renamedTo === undefined || renamedTo.uid !== metadata.uid) {
-      const claim = findClaim(former);
+      const claim = findDisruptionClaim(former);
       const message =
         claim === undefined
           ? `waiting until ${renamedFrom} has a disk and no pending move; see its Events for other obstacles`
@@ -50,7 +50,7 @@ export const takeOver: Step<Draft<Instance>, RenameTargetDeps> = {
 function inheritRecords(former: Instance, epoch: number): InstanceStatus {
   const { autostart, clusterGroup, evacuation, exit, pastRequests } = former.status ?? {};
   const { from = '', evictedFrom } = evacuation ?? {};
-  const stay = evacuation && { from, evictedFrom, ...readStay(former), epoch };
+  const stay = evacuation && { from, evictedFrom, ...readEvacuationRecord(former), epoch };
   return { autostart, clusterGroup, evacuation: stay, exit, pastRequests };
 }
 
@@ -72,7 +72,7 @@ export function planRename(former: Instance, successor: Instance | undefined): R
       isTrue(successor.status, 'Resolved') &&
       imageDigest !== undefined &&
       move === undefined &&
-      findClaim(former) === undefined;
+      findDisruptionClaim(former) === undefined;
     return isDue ? 'promise' : undefined;
   }
   // Check the new instance's status, because its `spec.renamedFrom` may have been removed by now.

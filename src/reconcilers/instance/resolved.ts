@@ -1,31 +1,31 @@
-import { holdersOf } from '../../api/image/image-source.ts';
+import { membersWithImage } from '../../api/image/image-source.ts';
 import { findConfigProblems, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { expandInstance, expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import { expandInstance, expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { listDenied, describeDenied, type HostAccess } from '../../api/instance/host-access.ts';
+import { listDeniedHostAccess, describeDeniedHostAccess, type HostAccess } from '../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { describeWithheld } from '../../api/instance/withheld-profile.ts';
+import { describeForbiddenProfileRef } from '../../api/instance/withheld-profile.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
-import { isClosedTo } from '../../api/pending-deletion.ts';
+import { isUseBlockedByDeletion } from '../../api/pending-deletion.ts';
 import { ScheduleError, parseInstanceSchedule } from '../../api/formats/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import type { Outcome, Step } from '../step.ts';
 import { networksOf, poolsOf, reservationsOf, describeDuplicatePath, volumesOf } from './devices.ts';
 import { findTakenAddress, listHeldAddresses, type AddressHolders } from './taken-address.ts';
-import { describeUnserved } from '../../api/instance/machines.ts';
+import { describeUnsupportedSettings } from '../../api/instance/machines.ts';
 
-export interface ResolvedDeps extends AddressHolders {
+export interface ResolveReferencesDeps extends AddressHolders {
   readonly images: Lookup<Image>;
   readonly profiles: Lookup<Profile>;
   readonly networks: Lookup<Network>;
@@ -48,15 +48,15 @@ export interface Lookup<T extends KubernetesObject = KubernetesObject> {
 type Blocked = Extract<Outcome, { kind: 'blocked' }>;
 
 /** Checks that all objects that the instance refers to exist. The message names a missing one and lists the available ones. */
-export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
+export const resolveReferencesStep: Step<Draft<Instance>, ResolveReferencesDeps> = {
   condition: 'Resolved',
   run(draft, deps) {
     draft.status.state ??= 'Pending';
     draft.status.type = instanceType(draft.spec);
-    const problem = findProblem(draft, deps);
+    const problem = findReferenceProblem(draft, deps);
     const held = listHeldAddresses(
       draft,
-      reservationsOf(expandPresent(draft, deps.profiles.get).devices),
+      reservationsOf(expandWithExistingProfiles(draft, deps.profiles.get).devices),
       deps,
     );
     if (held.length > 0) draft.status.heldAddresses = held;
@@ -66,7 +66,7 @@ export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
 };
 
 /** Returns the first reference of the instance that is missing or unsuitable. */
-export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | undefined {
+export function findReferenceProblem(instance: Instance, deps: ResolveReferencesDeps): Blocked | undefined {
   const expansion = expandInstance(instance, deps.profiles.get);
   return (
     firstMissing(instance, 'profile', instanceProfiles(instance.spec), deps.profiles) ??
@@ -83,12 +83,12 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
   );
 }
 
-function checkProfileLimits(instance: Instance, { profiles }: ResolvedDeps): Blocked | undefined {
-  const problem = describeWithheld(instance, profiles.get);
+function checkProfileLimits(instance: Instance, { profiles }: ResolveReferencesDeps): Blocked | undefined {
+  const problem = describeForbiddenProfileRef(instance, profiles.get);
   return problem === undefined ? undefined : blocked('NotAllowed', problem);
 }
 
-function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Blocked | undefined {
+function checkImage(draft: Instance, { images, snapshots }: ResolveReferencesDeps): Blocked | undefined {
   const { from, image: name } = draft.spec;
   if (draft.spec.renamedFrom !== undefined) return undefined;
   // A copy needs no image, which may be gone by now. Once the copy is placed, its snapshot may be gone too.
@@ -107,7 +107,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
     return blocked('ImageTypeMismatch', `image "${name}" is for a ${made}, but the instance is a ${type}`);
   }
   // A placed instance has its root file system already.
-  if (draft.status?.member !== undefined || holdersOf(image).length > 0) return undefined;
+  if (draft.status?.member !== undefined || membersWithImage(image).length > 0) return undefined;
   const message = `image "${name}" is not ready: ${imageTrouble(image)}`;
   const isStalled = isTrue(image.status, 'Stalled');
   return { kind: 'blocked', reason: 'ImageNotReady', message, isStalled };
@@ -116,7 +116,7 @@ function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Block
 function checkRequirements(
   instance: Instance,
   expanded: ExpandedInstance,
-  { images }: ResolvedDeps,
+  { images }: ResolveReferencesDeps,
 ): Blocked | undefined {
   const { image: name } = instance.spec;
   const image = name === undefined ? undefined : images.get(name);
@@ -137,15 +137,15 @@ function checkSchedule({ spec: { snapshots } }: Instance): Blocked | undefined {
 function checkExpanded(
   instance: Instance,
   expanded: ExpandedInstance,
-  { pools, networks, volumes, hostAccess }: ResolvedDeps,
+  { pools, networks, volumes, hostAccess }: ResolveReferencesDeps,
 ): Blocked | undefined {
   const { config, devices } = expanded;
   const problems = findConfigProblems(config, instanceConfigPrefixes);
   if (problems.length > 0) return blocked('ConfigNotServed', problems.join('; '));
-  const unserved = describeUnserved(expanded);
+  const unserved = describeUnsupportedSettings(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
-  const denied = listDenied(expanded, hostAccess);
-  if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
+  const denied = listDeniedHostAccess(expanded, hostAccess);
+  if (denied.length > 0) return blocked('NotAllowed', describeDeniedHostAccess(denied, instance.metadata));
   const twice = describeDuplicatePath(devices);
   if (twice !== undefined) return blocked('PathTaken', twice);
   const root = findRootDisk(devices);
@@ -178,7 +178,7 @@ function checkAdmitted(
 function checkAcls(
   instance: Instance,
   { devices }: ExpandedInstance,
-  deps: ResolvedDeps,
+  deps: ResolveReferencesDeps,
 ): Blocked | undefined {
   for (const [name, { nic }] of devices) {
     if (nic?.acls === undefined) continue;
@@ -206,7 +206,7 @@ function checkAddresses(
   );
 }
 
-function checkTargets(draft: Instance, deps: ResolvedDeps): Blocked | undefined {
+function checkTargets(draft: Instance, deps: ResolveReferencesDeps): Blocked | undefined {
   const { member, clusterGroup, placementGroup } = draft.spec.placement ?? {};
   return (
     firstMissing(draft, 'member', given(member), deps.members) ??
@@ -224,7 +224,7 @@ function firstMissing(
 ): Blocked | undefined {
   for (const name of names) {
     const found = lookup.get(name);
-    if (found !== undefined && !isClosedTo(instance, found)) continue;
+    if (found !== undefined && !isUseBlockedByDeletion(instance, found)) continue;
     const noun = kind.replaceAll(/(?:^| )(\w)/g, (_match, letter: string) => letter.toUpperCase());
     if (found === undefined)
       return blocked(`${noun}NotFound`, `${kind} "${name}" does not exist; ${existing(lookup)}`);
@@ -235,7 +235,7 @@ function firstMissing(
 
 function existing({ listNames }: Lookup): string {
   const names = listNames();
-  return names.length === 0 ? 'there is none' : `available: ${enumerate(names)}`;
+  return names.length === 0 ? 'there is none' : `available: ${formatTruncatedNames(names)}`;
 }
 
 function imageTrouble({ status }: Image): string {

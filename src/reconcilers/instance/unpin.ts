@@ -4,7 +4,7 @@ import { settled, type Step } from '../step.ts';
 import type { FinalizerDeps } from './finalizer.ts';
 
 /** Drops `spec.placement.member` when that member is removed while the instance is on another one. */
-export const unpin: Step<Instance, Pick<FinalizerDeps, 'hasMember'>> = {
+export const unpinFromRemovedMemberStep: Step<Instance, Pick<FinalizerDeps, 'hasMember'>> = {
   run({ metadata, spec: { placement }, status }, { hasMember }) {
     if (placement?.member === undefined || hasMember(placement.member)) return settled;
     if (status?.member === undefined || status.member === placement.member) return settled;

@@ -3,29 +3,29 @@ import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { describeClaim, findClaim } from '../../api/instance/claim.ts';
-import { findUnplaced } from '../../api/instance/instance-progress.ts';
+import { describeClaim, findDisruptionClaim } from '../../api/instance/claim.ts';
+import { findPlacementFailure } from '../../api/instance/instance-progress.ts';
 import { hashTemplate } from '../../api/instance/instance-set.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { isDeleting } from '../finalizers.ts';
-import { chooseNext, hasLasted, listNames, waitFor, listClaimed } from './pace.ts';
-import { findObstacle, isAvailable, isInterrupted, isStopped, findOtherClaim } from './replica-state.ts';
+import { chooseReplicasToDisrupt, hasDurationElapsed, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
+import { findNotReadyReason, isAvailable, isDownForExternalReason, isStopped, findOtherDisruptionClaim } from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   buildSnapshot,
   findSnapshot,
-  isChangedBy,
+  isChangedByRollout,
   isOverdue,
-  markChanged,
+  markChangedByRollout,
   recordReplica,
   trackDeadline,
   withoutTimes,
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { timedRecheckMs, waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 interface ReplicaStep {
   readonly replica: Instance;
@@ -70,12 +70,12 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
   );
   if (failed !== undefined) {
     const { replica } = failed;
-    const message = briefLine(
-      `${replica.metadata.name} was not ready within ${settings.deadlineMs / 1_000}s: ${findObstacle(replica) ?? ''}`,
+    const message = sanitizeAndTruncateLine(
+      `${replica.metadata.name} was not ready within ${settings.deadlineMs / 1_000}s: ${findNotReadyReason(replica) ?? ''}`,
       1_000,
     );
     const replicas = steps.flatMap(({ record }) => (record === undefined ? [] : withoutTimes(record)));
-    const outcome = waiting('RollingBack', `rolling back: ${message}`, timedRecheckMs);
+    const outcome = waitingOutcome('RollingBack', `rolling back: ${message}`, timedRecheckMs);
     return { writes: [], outcome, rollout: { ...rollout, phase: 'RollingBack', message, replicas } };
   }
   const queued = steps.filter(({ isQueued }) => isQueued).map(({ replica }) => replica);
@@ -85,12 +85,12 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
   // Changing a replica that stays stopped interrupts nothing.
   const idle = queued.filter(
     (one) =>
-      findClaim(one) === undefined &&
+      findDisruptionClaim(one) === undefined &&
       isStopped(one) &&
       isStopped(targets.get(one) ?? one) &&
       !isAvailable(set, one),
   );
-  const next = new Set([...idle, ...chooseNext(situation, queued, busy.length)]);
+  const next = new Set([...idle, ...chooseReplicasToDisrupt(situation, queued, busy.length)]);
   const activity =
     next.size > 0
       ? `updating ${listNames([...next])}`
@@ -98,13 +98,13 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
   const replicas = steps.flatMap(({ replica, record }) =>
     next.has(replica) ? withoutTimes(record ?? recordReplica(set, replica)) : (record ?? []),
   );
-  const updating = waiting('Updating', activity ?? 'finishing', timedRecheckMs);
+  const updating = waitingOutcome('Updating', activity ?? 'finishing', timedRecheckMs);
   const isDone = activity === undefined && queued.length === 0;
   return {
     writes: steps.flatMap(({ write }) => write ?? []),
     outcome:
       activity === undefined
-        ? (waitFor(situation, [...busy.map(({ replica }) => replica), ...listClaimed(queued)]) ?? updating)
+        ? (waitForBusyReplicas(situation, [...busy.map(({ replica }) => replica), ...listClaimedReplicas(queued)]) ?? updating)
         : updating,
     rollout: isDone ? undefined : { ...rollout, replicas },
   };
@@ -117,15 +117,15 @@ function planReplica(
   record: ReplicaRecord | undefined,
   target: Instance | undefined,
 ): ReplicaStep {
-  const isChanged = isChangedBy(rollout, replica);
+  const isChanged = isChangedByRollout(rollout, replica);
   if (record === undefined && isChanged) return recordCreated(situation, replica);
   if (target === undefined)
     return record !== undefined && isChanged ? followChange(situation, replica, record) : { replica, record };
   if (record === undefined || record.readySince !== undefined) return { replica, record, isQueued: true };
-  const claim = findOtherClaim(replica);
+  const claim = findOtherDisruptionClaim(replica);
   if (claim !== undefined)
     return { replica, record: withoutTimes(record), activity: `${record.name}: ${describeClaim(claim)}` };
-  const write: Write = { verb: 'update', before: replica, object: markChanged(target, rollout) };
+  const write: Write = { verb: 'update', before: replica, object: markChangedByRollout(target, rollout) };
   const change = { replica, record: withoutTimes(record), activity: `changing ${record.name}`, write };
   return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);
 }
@@ -166,7 +166,7 @@ function followSnapshot(
   if ('message' in state && !isDeleting(snapshot.metadata)) {
     const refused = { ...step, activity: `${step.activity}: ${state.message}` };
     // Each attempt freezes the replica, so a torn snapshot is retaken only seldom.
-    const isDue = hasLasted(
+    const isDue = hasDurationElapsed(
       ready?.lastTransitionTime,
       state.kind === 'lost' ? lostRetakenMs : snapshotRetakenMs,
       nowMs,
@@ -175,8 +175,8 @@ function followSnapshot(
   }
   if (ready?.status !== 'True' || isDeleting(snapshot.metadata))
     return { ...step, activity: `${step.activity}${ready?.message ? `: ${ready.message}` : ''}` };
-  if (!hasLasted(ready.lastTransitionTime, snapshotFreshMs, nowMs)) return undefined;
-  return hasLasted(ready.lastTransitionTime, snapshotRetakenMs, nowMs)
+  if (!hasDurationElapsed(ready.lastTransitionTime, snapshotFreshMs, nowMs)) return undefined;
+  return hasDurationElapsed(ready.lastTransitionTime, snapshotRetakenMs, nowMs)
     ? { ...step, write: { verb: 'delete', object: snapshot } }
     : step;
 }
@@ -184,10 +184,10 @@ function followSnapshot(
 /** Follows a changed replica until the rollout ends, so that it also fails if it breaks after its turn. */
 function followChange(situation: RolloutInput, replica: Instance, record: ReplicaRecord): ReplicaStep {
   const { settings, nowMs } = situation;
-  const obstacle = findObstacle(replica);
+  const obstacle = findNotReadyReason(replica);
   if (obstacle === undefined) {
     const { readySince = formatTimestamp(nowMs) } = record;
-    const isProven = hasLasted(readySince, settings.minReadyMs, nowMs);
+    const isProven = hasDurationElapsed(readySince, settings.minReadyMs, nowMs);
     return {
       replica,
       // The deadline keeps running until the replica has been ready for `minReadySeconds`. Otherwise a replica that is ready
@@ -201,7 +201,7 @@ function followChange(situation: RolloutInput, replica: Instance, record: Replic
     replica,
     // A new replica that cannot be placed has never run, so it does not justify a rollback that discards the other
     // replicas' data.
-    record: trackDeadline(situation, unready, !isInterrupted(replica) && findUnplaced(replica) === undefined),
+    record: trackDeadline(situation, unready, !isDownForExternalReason(replica) && findPlacementFailure(replica) === undefined),
     activity: `${record.name} is not ready: ${obstacle}`,
     write: planNeededRestart(situation, replica),
   };

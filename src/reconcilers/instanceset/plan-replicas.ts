@@ -2,7 +2,7 @@ import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import {
-  atRevision,
+  withTemplateRevision,
   buildReplica,
   buildVolumes,
   hashTemplate,
@@ -45,7 +45,7 @@ export function planReplicas(set: InstanceSet, owned: readonly Instance[]): Repl
   const { isInPlace, maxSurge } = rolloutSettings(set);
   const hash = hashTemplate(set);
   const isHeld = paused || hasRolloutFailed(set);
-  const source = (isHeld ? atRevision(set, set.status?.stableHash) : undefined) ?? set;
+  const source = (isHeld ? withTemplateRevision(set, set.status?.stableHash) : undefined) ?? set;
   const live = new Map(
     owned.filter((one) => !isDeleting(one.metadata)).map((one) => [one.metadata.name, one]),
   );

@@ -5,12 +5,12 @@ import { hasRolloutFailed } from '../../api/instance/rollout.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Outcome } from '../step.ts';
 import { beginRollout, planInPlace } from './in-place.ts';
-import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
+import { chooseReplicasToDisrupt, hasMetMinReadySeconds, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';
 import { trackDeadline, type Rollout } from './rollout-record.ts';
-import { waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 /** The next step towards the end state in `situation.plan`, apart from scaling. */
 export function planRollout(situation: RolloutInput): RolloutStep {
@@ -47,7 +47,7 @@ function planIdle(situation: RolloutInput, rollout: Rollout | undefined): Rollou
 function planInterruptions(situation: RolloutInput): RolloutStep {
   const { set, plan, kept } = situation;
   const outdated = new Set(plan.replace.map(({ before }) => before));
-  const busy = kept.filter((one) => !outdated.has(one) && !isProven(situation, one));
+  const busy = kept.filter((one) => !outdated.has(one) && !hasMetMinReadySeconds(situation, one));
   if (set.spec.paused === true) {
     const hash = hashTemplate(set);
     const isPending = kept.some(
@@ -55,18 +55,18 @@ function planInterruptions(situation: RolloutInput): RolloutStep {
     );
     return {
       writes: [],
-      outcome: isPending ? describePaused(situation) : (waitFor(situation, busy) ?? settled),
+      outcome: isPending ? describePaused(situation) : (waitForBusyReplicas(situation, busy) ?? settled),
     };
   }
   if (outdated.size === 0) return planRestarts(situation);
   // Unready new replicas count against `maxUnavailable`, so a broken template takes down no more replicas than that.
-  const next = chooseNext(situation, [...outdated], busy.length);
+  const next = chooseReplicasToDisrupt(situation, [...outdated], busy.length);
   return {
     writes: next.map((object) => ({ verb: 'delete', object, isConditional: true })),
     outcome:
       next.length > 0
-        ? waiting('Replacing', `replacing ${listNames(next)}`)
-        : (waitFor(situation, [...busy, ...listClaimed(outdated)]) ?? settled),
+        ? waitingOutcome('Replacing', `replacing ${listNames(next)}`)
+        : (waitForBusyReplicas(situation, [...busy, ...listClaimedReplicas(outdated)]) ?? settled),
   };
 }
 

@@ -20,13 +20,13 @@ import { defaultNamespace } from '../../api/names.ts';
 import { findReferences, isDependency } from '../../api/references/find-references.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome } from '../step.ts';
-import { isProven, waitFor } from './pace.ts';
+import { hasMetMinReadySeconds, waitForBusyReplicas } from './pace.ts';
 import { isSurge, planReplicas } from './plan-replicas.ts';
 import { planRollout } from './plan-rollout.ts';
 import { isAvailable, isServing } from './replica-state.ts';
-import { markChanged } from './rollout-record.ts';
+import { markChangedByRollout } from './rollout-record.ts';
 import {
-  waiting,
+  waitingOutcome,
   type RolloutStep,
   type RolloutInput,
   type NamespaceObjects,
@@ -54,13 +54,13 @@ export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs
   const kept = owned
     .filter((one) => !isDeleting(one.metadata) && !extra.has(one) && !isSurge(set, one))
     .toSorted((a, b) => b.metadata.name.localeCompare(a.metadata.name, 'en', { numeric: true }));
-  const isShort = plan.create.length > 0 || kept.some((one) => !isProven(moment, one));
+  const isShort = plan.create.length > 0 || kept.some((one) => !hasMetMinReadySeconds(moment, one));
   const surge = plan.remove.filter(
     (one) =>
       isSurge(set, one) &&
       (isUpdated(one) ? isShort || plan.surge.length > 0 : isShort && isAvailable(set, one)),
   );
-  const surgeCount = surge.filter((one) => isProven(moment, one)).length;
+  const surgeCount = surge.filter((one) => hasMetMinReadySeconds(moment, one)).length;
   const situation: RolloutInput = { ...surroundings, ...moment, plan, kept, surgeCount };
   const step = planRollout(situation);
   const scaling = planScaling(situation, step, owned, surge);
@@ -77,12 +77,12 @@ export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs
   };
   const awaited = [
     ...owned.filter((one) => isDeleting(one.metadata)),
-    ...surge.filter((one) => !isProven(moment, one)),
+    ...surge.filter((one) => !hasMetMinReadySeconds(moment, one)),
   ];
   return {
     status,
     batches: [step.writes, scaling.writes, planMissingVolumes(situation), planMisnamed(situation)],
-    outcome: chooseOutcome(step, scaling.outcome, waitFor(moment, awaited)),
+    outcome: chooseOutcome(step, scaling.outcome, waitForBusyReplicas(moment, awaited)),
   };
 }
 
@@ -128,7 +128,7 @@ function planScaling(
     .filter(({ metadata }) => !hasInstance(metadata.name))
     .flatMap((one) => [
       ...buildVolumes(set, one.metadata.name).filter(({ metadata }) => !hasVolume(metadata.name)),
-      isJoining ? markChanged(one, rollout) : one,
+      isJoining ? markChangedByRollout(one, rollout) : one,
     ]);
   const taken = missing.find(({ metadata }) => hasInstance(metadata.name))?.metadata.name;
   return {
@@ -138,11 +138,11 @@ function planScaling(
     ],
     outcome:
       taken === undefined
-        ? waiting(
+        ? waitingOutcome(
             'Scaling',
             `has ${owned.length} of ${set.spec.replicas + plan.surge.length} desired instances`,
           )
-        : waiting('NameTaken', describeTaken(set, taken)),
+        : waitingOutcome('NameTaken', describeTaken(set, taken)),
   };
 }
 

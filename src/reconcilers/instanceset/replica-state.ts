@@ -2,12 +2,12 @@ import { findCondition } from '../../api/conditions.ts';
 import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { describeClaim, findClaim, type Claim } from '../../api/instance/claim.ts';
+import { describeClaim, findDisruptionClaim, type DisruptionClaim } from '../../api/instance/claim.ts';
 import { isInputProblem } from '../../api/instance/inputs.ts';
-import { classifyProgress, findUnresolved } from '../../api/instance/instance-progress.ts';
-import { isReady, keepsServing } from '../../api/instance/is-ready.ts';
+import { classifyProgress, findSpecRejection } from '../../api/instance/instance-progress.ts';
+import { isReady, isServingUndisrupted } from '../../api/instance/is-ready.ts';
 import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
-import { isHeld } from '../../api/placement/evacuation.ts';
+import { mustStayStopped } from '../../api/placement/evacuation.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 
@@ -22,7 +22,7 @@ export function isStopped(replica: Instance): boolean {
 }
 
 export function isServing(replica: Instance): boolean {
-  return keepsServing(replica) && shouldServe(replica);
+  return isServingUndisrupted(replica) && shouldServe(replica);
 }
 
 /** Whether the replica is serving, or is stopped because its template requests that. */
@@ -39,36 +39,36 @@ export function needsRestart(replica: Instance): boolean {
 }
 
 /** Returns why the replica is not ready on its current spec. `Ready` alone stays true while it runs with its former spec. */
-export function findObstacle(replica: Instance): string | undefined {
+export function findNotReadyReason(replica: Instance): string | undefined {
   const { status } = replica;
   const progress = classifyProgress(replica);
   const prepared = findCondition(status, 'Prepared');
   // A replica that keeps serving while its move is refused does not indicate a broken template.
   const isMisplaced =
     findCondition(status, readyCondition)?.reason === cannotMoveReason && isServing(replica);
-  if (progress.kind === 'waiting' && !isMisplaced) return findUnresolved(replica) ?? progress.message;
+  if (progress.kind === 'waiting' && !isMisplaced) return findSpecRejection(replica) ?? progress.message;
   if (prepared !== undefined && (prepared.status === 'False' || isInputProblem(prepared.reason)))
     return prepared.message;
   if (hasExited(replica)) return 'it has exited';
   if (needsRestart(replica) || status?.operation !== undefined) return 'it is restarting';
-  if (isReady(replica) || isMisplaced) return findUnresolved(replica);
-  const claim = findClaim(replica);
+  if (isReady(replica) || isMisplaced) return findSpecRejection(replica);
+  const claim = findDisruptionClaim(replica);
   return claim === undefined ? 'it is being evacuated' : describeClaim(claim);
 }
 
 /** Whether the replica is down for a reason that is unrelated to its template, so that no progress deadline applies. */
-export function isInterrupted(replica: Instance): boolean {
+export function isDownForExternalReason(replica: Instance): boolean {
   const { status } = replica;
   const reason = findCondition(status, readyCondition)?.reason;
   const isKeptDown = reason === 'MemberOffline' || reason === 'WaitingForDependency';
   // The shutdown before a restart runs with the replica's former spec, and has its own timeout.
   const isShuttingDown = status?.operation?.action === 'Restart' && status.state === 'Stopping';
-  return isKeptDown || isShuttingDown || isHeld(replica) || findOtherClaim(replica) !== undefined;
+  return isKeptDown || isShuttingDown || mustStayStopped(replica) || findOtherDisruptionClaim(replica) !== undefined;
 }
 
 /** Returns the disruption, such as a move, that has claimed the replica. Ignores restarts, which the rollout itself causes. */
-export function findOtherClaim(replica: Instance): Claim | undefined {
-  const claim = findClaim(replica);
+export function findOtherDisruptionClaim(replica: Instance): DisruptionClaim | undefined {
+  const claim = findDisruptionClaim(replica);
   return claim?.action === 'Restart' ? undefined : claim;
 }
 

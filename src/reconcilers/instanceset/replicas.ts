@@ -1,12 +1,12 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { asAdopted } from '../../api/instance/instance-set.ts';
+import { asAdoptedReplica } from '../../api/instance/instance-set.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 import { planStep, type SetStep } from './plan-step.ts';
-import { waiting, type NamespaceObjects, type Write } from './rollout-step.ts';
+import { waitingOutcome, type NamespaceObjects, type Write } from './rollout-step.ts';
 
 export interface ReplicasDeps extends NamespaceObjects {
   readonly nowMs: () => number;
@@ -30,7 +30,7 @@ export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
     const isRisky = batches
       .flat()
       .some(({ verb, object }) => verb !== 'create' && object.kind === 'Instance');
-    if (isRisky && !(await deps.isCurrent(signal))) return waiting('Waiting', 'the set has changed');
+    if (isRisky && !(await deps.isCurrent(signal))) return waitingOutcome('Waiting', 'the set has changed');
     Object.assign(draft.status, status);
     let refusal: string | undefined;
     for (const batch of batches) {
@@ -41,15 +41,15 @@ export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
         refusal ??= error.message;
       }
     }
-    return refusal === undefined ? outcome : waiting('Refused', refusal);
+    return refusal === undefined ? outcome : waitingOutcome('Refused', refusal);
   },
 };
 
 function planAdoption(set: InstanceSet, { listOrphans }: ReplicasDeps): SetStep | undefined {
   const writes = listOrphans().flatMap((before): Write | [] => {
-    const object = asAdopted(set, before);
+    const object = asAdoptedReplica(set, before);
     return object === undefined ? [] : { verb: 'update', before, object };
   });
-  const outcome = waiting('Scaling', `adopting ${writes.length} instances`);
+  const outcome = waitingOutcome('Scaling', `adopting ${writes.length} instances`);
   return writes.length === 0 ? undefined : { status: {}, batches: [writes], outcome };
 }

@@ -1,15 +1,15 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
-import { nameRun } from '../../api/instance/force-stop.ts';
-import { findUnresolved } from '../../api/instance/instance-progress.ts';
+import { instanceRunId } from '../../api/instance/force-stop.ts';
+import { findSpecRejection } from '../../api/instance/instance-progress.ts';
 import { instanceSetLabel, restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { blocked, settled } from '../step.ts';
-import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
+import { chooseReplicasToDisrupt, hasMetMinReadySeconds, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { shouldServe, needsRestart, withAnnotations } from './replica-state.ts';
-import { waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 /** A failed restart is retried when its Operation expires. */
 const ttlSecondsAfterFinished = 600;
@@ -34,11 +34,11 @@ function buildRestart({ set }: RolloutInput, { metadata }: Instance, cause: stri
 
 /** Restarts a replica whose member reports that a spec change needs a restart. */
 export function planNeededRestart(situation: RolloutInput, replica: Instance): Write | undefined {
-  if (!needsRestart(replica) || findUnresolved(replica) !== undefined) return undefined;
+  if (!needsRestart(replica) || findSpecRejection(replica) !== undefined) return undefined;
   const object = buildRestart(
     situation,
     replica,
-    `${replica.metadata.generation ?? 0} ${nameRun(replica.status)}`,
+    `${replica.metadata.generation ?? 0} ${instanceRunId(replica.status)}`,
   );
   return situation.getOperation(object.metadata.name) === undefined ? { verb: 'create', object } : undefined;
 }
@@ -56,8 +56,8 @@ export function planRestarts(situation: RolloutInput): RolloutStep {
     (one) =>
       isRestartDue(set.spec.restartedAt, one) && (!shouldServe(one) || find(one)?.status?.applied === true),
   );
-  const busy = kept.filter((one) => underway.has(one) || (!candidates.has(one) && !isProven(situation, one)));
-  const next = chooseNext(situation, [...candidates], busy.length);
+  const busy = kept.filter((one) => underway.has(one) || (!candidates.has(one) && !hasMetMinReadySeconds(situation, one)));
+  const next = chooseReplicasToDisrupt(situation, [...candidates], busy.length);
   const writes = [
     ...done.map((before): Write => ({
       verb: 'update',
@@ -75,6 +75,6 @@ export function planRestarts(situation: RolloutInput): RolloutStep {
   }
   const restarting = [...underway, ...next];
   if (restarting.length > 0)
-    return { writes, outcome: waiting('Restarting', `restarting ${listNames(restarting)}`) };
-  return { writes, outcome: waitFor(situation, [...busy, ...listClaimed(candidates)]) ?? settled };
+    return { writes, outcome: waitingOutcome('Restarting', `restarting ${listNames(restarting)}`) };
+  return { writes, outcome: waitForBusyReplicas(situation, [...busy, ...listClaimedReplicas(candidates)]) ?? settled };
 }

@@ -6,22 +6,22 @@ import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
 import { describeClaim } from '../../api/instance/claim.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
-import { findDueRequests, readDiskID } from '../../api/storage/disk-requests.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { findPendingDiskRequests, readDiskID } from '../../api/storage/disk-requests.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { isDeleting } from '../finalizers.ts';
-import { findObstacle, isInterrupted, isServing, needsRestart, findOtherClaim } from './replica-state.ts';
+import { findNotReadyReason, isDownForExternalReason, isServing, needsRestart, findOtherDisruptionClaim } from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   findSnapshot,
-  isChangedBy,
+  isChangedByRollout,
   isOverdue,
-  markChanged,
+  markChangedByRollout,
   revertReplica,
   trackDeadline,
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waiting, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { timedRecheckMs, waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
 
 interface Recorded {
   readonly replica: Instance;
@@ -49,11 +49,11 @@ export function planRollback(situation: RolloutInput, rollout: Rollout): Rollout
     const record = records.get(replica.metadata.uid ?? '');
     return record === undefined ? [] : { replica, record };
   });
-  const changed = recorded.filter(({ replica }) => isChangedBy(rollout, replica));
+  const changed = recorded.filter(({ replica }) => isChangedByRollout(rollout, replica));
   const reverted = recorded
-    .filter(({ replica }) => !isChangedBy(rollout, replica))
+    .filter(({ replica }) => !isChangedByRollout(rollout, replica))
     .map((one) => followRevert(situation, rollout, one));
-  const down = changed.filter(({ replica }) => !isServing(replica) || findObstacle(replica) !== undefined);
+  const down = changed.filter(({ replica }) => !isServing(replica) || findNotReadyReason(replica) !== undefined);
   const up = changed.filter((one) => !down.includes(one));
   const slots = Math.max(
     settings.maxUnavailable - down.length - reverted.filter(({ activity }) => activity !== undefined).length,
@@ -69,9 +69,9 @@ export function planRollback(situation: RolloutInput, rollout: Rollout): Rollout
     ...steps.flatMap(({ loss }) => loss ?? []),
     ...(late === undefined ? [] : [`then the rollback timed out: ${late.activity ?? ''}`]),
   ];
-  const message = briefLine([rollout.message, ...notes].join('; '), longestMessage);
+  const message = sanitizeAndTruncateLine([rollout.message, ...notes].join('; '), longestMessage);
   const activity = steps.find((step) => step.activity !== undefined)?.activity;
-  const outcome = waiting(
+  const outcome = waitingOutcome(
     'RollingBack',
     `rolling back (${activity ?? 'finishing'}): ${message}`,
     timedRecheckMs,
@@ -89,7 +89,7 @@ export function planRollback(situation: RolloutInput, rollout: Rollout): Rollout
 }
 
 function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
-  const claim = findOtherClaim(replica);
+  const claim = findOtherDisruptionClaim(replica);
   if (claim !== undefined) {
     const activity = `${record.name}: ${describeClaim(claim)}`;
     return { replica, record: trackDeadline(situation, record, false), activity };
@@ -113,7 +113,7 @@ function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record
   if (hasVolumes(snapshot))
     return {
       ...step,
-      write: { verb: 'update', before: replica, object: markChanged(object, markRestoring(rollout)) },
+      write: { verb: 'update', before: replica, object: markChangedByRollout(object, markRestoring(rollout)) },
     };
   const restore = { snapshot: snapshot.metadata.name, request: rollout.id };
   return {
@@ -147,9 +147,9 @@ function followRevert(situation: RolloutInput, rollout: Rollout, { replica, reco
     replica,
     activity,
     write,
-    record: trackDeadline(situation, record, isTimed && !isInterrupted(replica)),
+    record: trackDeadline(situation, record, isTimed && !isDownForExternalReason(replica)),
   });
-  if (isChangedBy(markRestoring(rollout), replica)) {
+  if (isChangedByRollout(markRestoring(rollout), replica)) {
     const activity = `restoring the disks of ${record.name}`;
     const object = buildRestore(situation, rollout, record);
     const found = situation.getOperation(object.metadata.name);
@@ -160,23 +160,23 @@ function followRevert(situation: RolloutInput, rollout: Rollout, { replica, reco
     return wait(activity, false, {
       verb: 'update',
       before: replica,
-      object: markChanged(replica, undefined),
+      object: markChangedByRollout(replica, undefined),
     });
   }
   const { restore, ...spec } = replica.spec;
   if (restore?.request === rollout.id) {
     const activity = `restoring the disk of ${record.name}`;
     // Copying a large disk may take longer than any deadline.
-    if (findDueRequests(replica).restore !== undefined)
+    if (findPendingDiskRequests(replica).restore !== undefined)
       return wait(activity, isTrue(replica.status, 'Stalled'));
     return wait(activity, false, {
       verb: 'update',
       before: replica,
-      object: markChanged({ ...replica, spec }, undefined),
+      object: markChangedByRollout({ ...replica, spec }, undefined),
     });
   }
   // A replica that was not ready before the change is not expected to be ready now.
-  const obstacle = record.wasReady === true || needsRestart(replica) ? findObstacle(replica) : undefined;
+  const obstacle = record.wasReady === true || needsRestart(replica) ? findNotReadyReason(replica) : undefined;
   if (obstacle === undefined) return { replica, record: trackDeadline(situation, record, false) };
   return wait(`${record.name} is not ready: ${obstacle}`, true, planNeededRestart(situation, replica));
 }

@@ -10,14 +10,14 @@ import type {
 } from '../../api/generated/instance-set.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { atRevision, buildReplica, readTemplateHash } from '../../api/instance/instance-set.ts';
+import { withTemplateRevision, buildReplica, readTemplateHash } from '../../api/instance/instance-set.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { templateHashLabel } from '../../api/instance/set-marks.ts';
 import { exitAnnotation, hasExited } from '../../api/instance/should-run.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
-import { withoutHistory } from '../../api/instance/without-history.ts';
+import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requests.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { hasLasted } from './pace.ts';
+import { hasDurationElapsed } from './pace.ts';
 import { isServing, withAnnotations } from './replica-state.ts';
 import type { RolloutInput } from './rollout-step.ts';
 
@@ -30,12 +30,12 @@ export type ReplicaRecord = InstanceSetStatusRolloutReplica;
  */
 const rolloutAnnotation = 'muster.dev/rollout';
 
-export function isChangedBy({ id }: Rollout, { metadata }: Instance): boolean {
+export function isChangedByRollout({ id }: Rollout, { metadata }: Instance): boolean {
   return metadata.annotations?.[rolloutAnnotation] === id;
 }
 
 /** Also starts a replica that has exited, because its former spec may have caused the exit. */
-export function markChanged(replica: Instance, rollout: Rollout | undefined): Instance {
+export function markChangedByRollout(replica: Instance, rollout: Rollout | undefined): Instance {
   return withAnnotations(replica, {
     [rolloutAnnotation]: rollout?.id,
     ...(hasExited(replica) && { [exitAnnotation]: replica.status?.exit?.id }),
@@ -46,7 +46,7 @@ export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecor
   const { name, uid = '' } = replica.metadata;
   const hash = readTemplateHash(replica) ?? '';
   const base = readTemplateSpec(set, hash, name);
-  const own = withoutHistory(replica.spec);
+  const own = withoutOneShotRequests(replica.spec);
   const fields = Object.keys({ ...base, ...own }) as (keyof InstanceSpec)[]; // the keys of two specs
   const overrides = fields
     .filter((key) => !isDeepStrictEqual(base[key], own[key]))
@@ -82,9 +82,9 @@ export function revertReplica(set: InstanceSet, replica: Instance, record: Repli
   const spec = Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value !== null && value !== undefined),
   );
-  const { metadata } = updateReplica(atRevision(set, record.hash) ?? set, replica);
+  const { metadata } = updateReplica(withTemplateRevision(set, record.hash) ?? set, replica);
   const labels = { ...metadata.labels, [templateHashLabel]: record.hash };
-  return markChanged(
+  return markChangedByRollout(
     { ...replica, metadata: { ...metadata, labels }, spec: keepRootSize(spec, replica.spec) },
     undefined,
   );
@@ -102,8 +102,8 @@ function keepRootSize(former: InstanceSpec, present: InstanceSpec): InstanceSpec
 }
 
 function readTemplateSpec(set: InstanceSet, hash: string, name: string): InstanceSpec {
-  const former = atRevision(set, hash);
-  return former === undefined ? {} : withoutHistory(buildReplica(former, name).spec);
+  const former = withTemplateRevision(set, hash);
+  return former === undefined ? {} : withoutOneShotRequests(buildReplica(former, name).spec);
 }
 
 export function buildSnapshot({ set, nowMs }: RolloutInput, { id }: Rollout, name: string): Snapshot {
@@ -140,7 +140,7 @@ export function trackDeadline(
 }
 
 export function isOverdue({ settings, nowMs }: RolloutInput, { unreadySince }: ReplicaRecord): boolean {
-  return hasLasted(unreadySince, settings.deadlineMs, nowMs);
+  return hasDurationElapsed(unreadySince, settings.deadlineMs, nowMs);
 }
 
 export function withoutTimes({

@@ -7,13 +7,13 @@ import type { RolloutSettings } from '../../api/instance/rollout.ts';
 import type { Outcome } from '../step.ts';
 import type { ReplicasPlan } from './plan-replicas.ts';
 
-export type Written = Instance | Operation | Snapshot | StorageVolume;
+export type RolloutManagedObject = Instance | Operation | Snapshot | StorageVolume;
 
 /** Each write can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
 export type Write =
   /** A conditional deletion fails if the object has changed, as when another disruption has claimed it. */
-  | { readonly verb: 'create' | 'delete'; readonly object: Written; readonly isConditional?: true }
-  | { readonly verb: 'update'; readonly before: Written; readonly object: Written };
+  | { readonly verb: 'create' | 'delete'; readonly object: RolloutManagedObject; readonly isConditional?: true }
+  | { readonly verb: 'update'; readonly before: RolloutManagedObject; readonly object: RolloutManagedObject };
 
 /** The cached objects in the set's namespace. */
 export interface NamespaceObjects {
@@ -49,6 +49,6 @@ const idleRecheckMs = 10_000;
 /** The polling interval for `minReadySeconds` and the deadlines of an in-place rollout. */
 export const timedRecheckMs = 1_000;
 
-export function waiting(reason: string, message: string, recheckMs = idleRecheckMs): Outcome {
+export function waitingOutcome(reason: string, message: string, recheckMs = idleRecheckMs): Outcome {
   return { kind: 'waiting', reason, message, recheckMs };
 }

@@ -1,40 +1,40 @@
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
-import { isCordoned, isParked, readStay, type EvacuationMode } from '../../api/placement/evacuation.ts';
+import { describeClaim, findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
+import { isCordoned, isStoppedByEvacuation, readEvacuationRecord, type EvacuationMode } from '../../api/placement/evacuation.ts';
 import { describeMove, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { isOnline } from '../member/availability.ts';
-import type { Place } from '../placement/place.ts';
-import { findTie } from './find-tie.ts';
-import type { Entry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
+import type { PlacementResult } from '../placement/place.ts';
+import { findAutoMoveBlocker } from './find-auto-move-blocker.ts';
+import type { InstancePlanEntry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
 
 type Hold = NonNullable<InstanceStatusEvacuation['hold']>;
 
 const attemptsMax = 3;
 
 /** Whether the member is out of service for this instance. */
-export function mustKeepOff({ status }: Instance, member: Member): boolean {
+export function mustAvoidMember({ status }: Instance, member: Member): boolean {
   const isEvicted = status?.evacuation?.evictedFrom?.includes(member.metadata.name) === true;
   return member.spec.evacuated === true || (isEvicted && isCordoned(member));
 }
 
 /** Plans how an instance leaves its member. An instance that cannot move is stopped, so that an evacuation always ends. */
-export function planLeave(
+export function planInstanceEvacuation(
   instance: Instance,
   member: Member,
   deps: MaintenanceDeps,
   { planned, isFull }: EarlierDecisions,
-): Entry {
+): InstancePlanEntry {
   const { name } = member.metadata;
   const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
-  const claim = findClaim(instance);
+  const claim = findDisruptionClaim(instance);
   const tie =
-    findTie(instance, mode, deps.devicesOf(instance)) ??
-    (claim !== undefined && isFinalClaim(claim) ? describeClaim(claim) : undefined) ??
+    findAutoMoveBlocker(instance, mode, deps.devicesOf(instance)) ??
+    (claim !== undefined && claimRemovesInstance(claim) ? describeClaim(claim) : undefined) ??
     findGiveUpReason(instance, attemptsToLeave(instance));
   if (tie !== undefined) return hold(instance, name, chooseHold(instance, mode), tie);
   if (!isOnline(member)) {
-    const stage = isParked(instance) ? 'done' : 'waiting';
+    const stage = isStoppedByEvacuation(instance) ? 'done' : 'waiting';
     return { instance, action: 'Stay', stage, message: `member ${name} is offline` };
   }
   if (isFull) return waitForTurn(instance);
@@ -55,7 +55,7 @@ function findRefuge(
   instance: Instance,
   planned: EarlierDecisions['planned'],
   { findPlace, listMembers }: MaintenanceDeps,
-): Place {
+): PlacementResult {
   const desired = { reason: 'evacuation', planned } as const;
   const best = findPlace(instance, desired);
   const { result, to } = instance.status?.lastMove ?? {};
@@ -67,16 +67,16 @@ function findRefuge(
   return other.kind === 'found' ? other : best;
 }
 
-export function waitForTurn(instance: Instance): Entry {
+export function waitForTurn(instance: Instance): InstancePlanEntry {
   return { instance, action: 'Move', stage: 'waiting', message: 'waiting for its turn' };
 }
 
-export function followMove(instance: Instance, move: Move): Entry {
+export function followMove(instance: Instance, move: Move): InstancePlanEntry {
   return { instance, action: 'Move', to: move.to, stage: 'underWay', message: describeMove(move) };
 }
 
-export function beginMove(instance: Instance, home: string, move: Move): Entry {
-  const evacuation = note(instance, home, { attempts: (readStay(instance).attempts ?? 0) + 1 });
+export function beginMove(instance: Instance, home: string, move: Move): InstancePlanEntry {
+  const evacuation = note(instance, home, { attempts: (readEvacuationRecord(instance).attempts ?? 0) + 1 });
   return { instance, action: 'Move', to: move.to, stage: 'due', change: { move, evacuation } };
 }
 
@@ -90,7 +90,7 @@ function attemptsToLeave({ status }: Instance): number {
 
 export function findGiveUpReason(instance: Instance, max = attemptsMax): string | undefined {
   if (isHandedOver(instance.status?.move)) return 'it has not started since its last move';
-  const { attempts = 0 } = readStay(instance);
+  const { attempts = 0 } = readEvacuationRecord(instance);
   return attempts < max
     ? undefined
     : `${attempts} moves failed: ${instance.status?.lastMove?.message ?? 'cancelled'}`;
@@ -101,9 +101,9 @@ function chooseHold({ spec }: Instance, mode: EvacuationMode): Hold {
   return mode === 'stateful-stop' && spec.type === 'virtual-machine' ? 'Save' : 'Stop';
 }
 
-function hold(instance: Instance, home: string, action: Hold, message: string): Entry {
-  if (isParked(instance)) return { instance, action, message, stage: 'done' };
-  if (readStay(instance).hold === action) return { instance, action, message, stage: 'underWay' };
+function hold(instance: Instance, home: string, action: Hold, message: string): InstancePlanEntry {
+  if (isStoppedByEvacuation(instance)) return { instance, action, message, stage: 'done' };
+  if (readEvacuationRecord(instance).hold === action) return { instance, action, message, stage: 'underWay' };
   return {
     instance,
     action,
@@ -120,5 +120,5 @@ function note(
   news: Partial<InstanceStatusEvacuation>,
 ): InstanceStatusEvacuation {
   const { from = home, evictedFrom } = status?.evacuation ?? {};
-  return { ...readStay({ status }), from, evictedFrom, epoch: status?.epoch, ...news };
+  return { ...readEvacuationRecord({ status }), from, evictedFrom, epoch: status?.epoch, ...news };
 }

@@ -4,16 +4,16 @@ import type { Member, MemberStatusEvacuationInstance } from '../../api/generated
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { StartBlocker } from '../../api/instance/start-blocker.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { countMargin, findCost } from '../../api/placement/disruption.ts';
+import { computeBudgetMargin, findDisruptionCost } from '../../api/placement/disruption.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Devices } from '../instance/devices.ts';
-import type { FindPlace } from '../placement/place.ts';
-import type { BootOf } from '../../api/instance/boot-sequence.ts';
+import type { FindPlacement } from '../placement/place.ts';
+import type { GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 
 /** A local volume whose only user has no member, such as that of a replica which a rollout has replaced. */
-export interface Stranded {
+export interface StrandedVolume {
   readonly volume: StorageVolume;
   readonly user: Instance;
 }
@@ -25,20 +25,20 @@ export interface MaintenanceDeps {
   /** Returns the instances that were evacuated from the member, wherever they are now. */
   readonly instancesFrom: (member: string) => readonly Instance[];
   /** Returns one entry for each instance that lacks a member, and needs volumes on this one. */
-  readonly listStranded: (member: string) => readonly Stranded[];
+  readonly listStranded: (member: string) => readonly StrandedVolume[];
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly budgetsIn: (namespace: string) => readonly DisruptionBudget[];
   readonly forwardsIn: (namespace: string) => readonly NetworkForward[];
   readonly devicesOf: (instance: Instance) => Devices;
   readonly modeOf: (instance: Instance) => EvacuationMode;
-  readonly bootOf: BootOf;
+  readonly bootOf: GetBootSettings;
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
-  readonly findPlace: FindPlace;
+  readonly findPlace: FindPlacement;
   readonly nowMs: () => number;
 }
 
 /** The planned action for one instance, used for execution, progress and reviews. */
-export interface Entry extends Omit<MemberStatusEvacuationInstance, 'name'> {
+export interface InstancePlanEntry extends Omit<MemberStatusEvacuationInstance, 'name'> {
   readonly instance: Instance;
   readonly stage: 'done' | 'due' | 'underWay' | 'waiting';
   /** The change to write to the instance's status now. */
@@ -52,7 +52,7 @@ export interface EarlierDecisions {
   readonly isFull: boolean;
 }
 
-export function describeEntry({ instance, action, to, message }: Entry): MemberStatusEvacuationInstance {
+export function describeEntry({ instance, action, to, message }: InstancePlanEntry): MemberStatusEvacuationInstance {
   return {
     name: keyOf(instance),
     action,
@@ -62,7 +62,7 @@ export function describeEntry({ instance, action, to, message }: Entry): MemberS
 }
 
 /** Tracks what the decisions of one pass have used up, because the caches do not show that yet. */
-export class Round {
+export class PassReservations {
   /** Where instances are going, by their keys. */
   readonly planned = new Map<string, string>();
   /** The instances whose moves begin in this round. */
@@ -78,9 +78,9 @@ export class Round {
   charge(instance: Instance): string | undefined {
     const { namespace = defaultNamespace } = instance.metadata;
     const margins = this.#deps.budgetsIn(namespace).flatMap((budget) => {
-      const cost = findCost(budget, instance);
+      const cost = findDisruptionCost(budget, instance);
       if (cost === undefined) return [];
-      const margin = this.#margins.get(budget) ?? countMargin(budget, this.#deps.instancesIn(namespace));
+      const margin = this.#margins.get(budget) ?? computeBudgetMargin(budget, this.#deps.instancesIn(namespace));
       this.#margins.set(budget, margin);
       return { budget, left: margin - cost };
     });

@@ -8,47 +8,47 @@ import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { volumesOf } from '../instance/devices.ts';
 import { findDiskMoveBlocker } from '../move/find-disk-move-blocker.ts';
-import { unavailability } from '../member/availability.ts';
-import { findMovingPeer } from './find-moving-peer.ts';
-import { findTie } from './find-tie.ts';
-import { Round, type Entry, type MaintenanceDeps } from './plan.ts';
+import { findUnschedulableReason } from '../member/availability.ts';
+import { findMovingForwardTarget } from './find-moving-forward-target.ts';
+import { findAutoMoveBlocker } from './find-auto-move-blocker.ts';
+import { PassReservations, type InstancePlanEntry, type MaintenanceDeps } from './plan.ts';
 
-export interface Amounts {
+export interface CpuAndMemory {
   readonly cpus: number;
   readonly memoryBytes: number;
 }
 
 export interface RebalanceDeps extends MaintenanceDeps {
   readonly rebalancing: () => ReturnType<typeof rebalancingSettings>;
-  readonly reservedBy: (instance: Instance) => Amounts;
+  readonly reservedBy: (instance: Instance) => CpuAndMemory;
   /** The sizes of the disks that a move would copy. */
   readonly copiedBytesOf: (instance: Instance) => number;
   readonly movesLive: (instance: Instance) => boolean;
   /** Returns the instance's volumes in shared pools. */
   readonly listShared: (instance: Instance) => readonly StorageVolume[];
-  readonly allocatableOf: (member: Member) => Amounts;
+  readonly allocatableOf: (member: Member) => CpuAndMemory;
 }
 
 interface Load {
   readonly name: string;
-  readonly allocatable: Amounts;
+  readonly allocatable: CpuAndMemory;
   percent: number;
 }
 
 /** The load assumed for an instance that reserves nothing, because many such instances also load a member. */
-const nominal: Amounts = { cpus: 0.1, memoryBytes: 128 * 2 ** 20 };
+const nominal: CpuAndMemory = { cpus: 0.1, memoryBytes: 128 * 2 ** 20 };
 // The fixed cost of a move, which stands for the restart and for disks without a size.
 const nominalCopyBytes = 10 * 2 ** 30;
 // Limits the search when nothing can move, because each candidate is checked against all members.
 const looksMax = 200;
 
 /** Plans one round of moves, from the most loaded members first. Each move narrows a difference, so the rounds converge. */
-export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): readonly Entry[] {
+export function planRebalance(deps: RebalanceDeps, round = new PassReservations(deps)): readonly InstancePlanEntry[] {
   const loads = measureLoads(deps);
   const { maxMoves, minimumGainPercent, thresholdPercent } = deps.rebalancing();
   const lowestPercent = loads.at(-1)?.percent ?? 0;
   const smallest = findSmallest(loads);
-  const entries: Entry[] = [];
+  const entries: InstancePlanEntry[] = [];
   const candidates = loads
     .filter(({ percent }) => percent - lowestPercent >= thresholdPercent)
     .flatMap((source) => listMovable(source, deps).map((instance) => ({ source, instance })))
@@ -58,7 +58,7 @@ export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): rea
       return weigh(reserved, source.allocatable) + weigh(reserved, smallest) >= minimumGainPercent;
     });
   for (const { source, instance } of candidates.slice(0, looksMax)) {
-    if (findMovingPeer(instance, round.begun, deps) !== undefined) continue;
+    if (findMovingForwardTarget(instance, round.begun, deps) !== undefined) continue;
     const target = findTarget(instance, source, loads, deps, round);
     if (target === undefined || round.charge(instance) !== undefined) continue;
     const to = target.name;
@@ -85,7 +85,7 @@ export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): rea
 }
 
 /** Returns since when a rebalancing plan has existed without interruption, and whether that is long enough to act. */
-export function evaluateHold(
+export function evaluateRebalanceDelay(
   sinceMs: number | undefined,
   hasPlan: boolean,
   nowMs: number,
@@ -115,7 +115,7 @@ function measureLoads({
   reservedBy,
 }: RebalanceDeps): readonly Load[] {
   return listMembers()
-    .filter((member) => unavailability(member) === undefined && !isCordoned(member))
+    .filter((member) => findUnschedulableReason(member) === undefined && !isCordoned(member))
     .map((member) => ({ name: member.metadata.name, allocatable: allocatableOf(member) }))
     .filter(({ allocatable: { cpus, memoryBytes } }) => cpus > 0 && memoryBytes > 0)
     .map(({ name, allocatable }) => {
@@ -125,13 +125,13 @@ function measureLoads({
     .toSorted((a, b) => b.percent - a.percent || compareText(a.name, b.name));
 }
 
-function findSmallest(loads: readonly Load[]): Amounts {
-  const least = (measure: keyof Amounts): number =>
+function findSmallest(loads: readonly Load[]): CpuAndMemory {
+  const least = (measure: keyof CpuAndMemory): number =>
     Math.min(...loads.map(({ allocatable }) => allocatable[measure]));
   return { cpus: least('cpus'), memoryBytes: least('memoryBytes') };
 }
 
-function weigh({ cpus, memoryBytes }: Amounts, of: Amounts): number {
+function weigh({ cpus, memoryBytes }: CpuAndMemory, of: CpuAndMemory): number {
   return 50 * ((cpus || nominal.cpus) / of.cpus + (memoryBytes || nominal.memoryBytes) / of.memoryBytes);
 }
 
@@ -162,7 +162,7 @@ function canMove(
 ): boolean {
   const mode = modeOf(instance);
   const devices = devicesOf(instance);
-  if ((findTie(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
+  if ((findAutoMoveBlocker(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
   if (mode === 'migrate' || !movesLive(instance)) return true;
   const shared = listShared(instance);
   const carried = volumesOf(devices).filter((name) => shared.every(({ metadata }) => metadata.name !== name));
@@ -175,7 +175,7 @@ function findTarget(
   source: Load,
   loads: readonly Load[],
   deps: RebalanceDeps,
-  { planned }: Round,
+  { planned }: PassReservations,
 ): Load | undefined {
   const { thresholdPercent, minimumGainPercent } = deps.rebalancing();
   const reserved = deps.reservedBy(instance);

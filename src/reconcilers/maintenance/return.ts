@@ -1,14 +1,14 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { findActiveMove, describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
+import { findActiveMove, describeClaim, findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
 import { evacuatedReason, isCordoned, isHeldForEvacuation } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import { isRequested } from '../instance/desired-member.ts';
-import { isOnline, unavailability } from '../member/availability.ts';
-import { isStopMode } from './find-tie.ts';
-import { beginMove, findGiveUpReason, mustKeepOff, waitForTurn } from './leave.ts';
-import type { Entry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
+import { isMemberRequested } from '../instance/desired-member.ts';
+import { isOnline, findUnschedulableReason } from '../member/availability.ts';
+import { isStopMode } from './find-auto-move-blocker.ts';
+import { beginMove, findGiveUpReason, mustAvoidMember, waitForTurn } from './leave.ts';
+import type { InstancePlanEntry, MaintenanceDeps, EarlierDecisions } from './plan.ts';
 
 /** Plans the return of an evacuated instance to its restored member. */
 export function planReturn(
@@ -16,9 +16,9 @@ export function planReturn(
   home: Member,
   deps: MaintenanceDeps,
   { planned, isFull }: EarlierDecisions,
-): Entry {
+): InstancePlanEntry {
   const { name } = home.metadata;
-  const stay = (message: string): Entry => ({ instance, action: 'Stay', stage: 'done', message });
+  const stay = (message: string): InstancePlanEntry => ({ instance, action: 'Stay', stage: 'done', message });
   const blocker = findGiveUpReason(instance) ?? findReturnBlocker(instance, home, deps);
   if (blocker !== undefined) return stay(blocker);
   if (isFull) return { ...waitForTurn(instance), to: name };
@@ -39,25 +39,25 @@ function findReturnBlocker(
   { getMember }: MaintenanceDeps,
 ): string | undefined {
   const { status } = instance;
-  const claim = findClaim(instance);
-  if (claim !== undefined && isFinalClaim(claim)) return describeClaim(claim);
+  const claim = findDisruptionClaim(instance);
+  if (claim !== undefined && claimRemovesInstance(claim)) return describeClaim(claim);
   if (home.spec.evacuation?.skipReturn === true) return 'the member was restored without its instances';
   const host = getMember(status?.member ?? '');
   if (host === undefined || !isOnline(host)) return 'its current member is offline';
-  const unavailable = unavailability(home);
+  const unavailable = findUnschedulableReason(home);
   return unavailable && `member ${home.metadata.name} ${unavailable}`;
 }
 
 /** Returns the status change that clears an evacuation's obsolete move or record, or undefined if there is none. */
-export function planRelease(
+export function planEvacuationCleanup(
   instance: Instance,
   { getMember }: Pick<MaintenanceDeps, 'getMember'>,
-): Entry['change'] {
+): InstancePlanEntry['change'] {
   const { evacuation, member = '' } = instance.status ?? {};
   const host = getMember(member);
   if (evacuation === undefined || host === undefined) return undefined;
   if (isCalledOff(instance, host)) return { move: undefined };
-  if (mustKeepOff(instance, host)) return undefined;
+  if (mustAvoidMember(instance, host)) return undefined;
   return (
     trimNote(instance, evacuation, getMember) ??
     (isOver(instance, getMember(evacuation.from)) ? { evacuation: undefined } : undefined)
@@ -68,7 +68,7 @@ export function planRelease(
 function isCalledOff(instance: Instance, host: Member): boolean {
   const move = instance.status?.move;
   if (move?.reason !== 'Evacuation' || isHandedOver(move)) return false;
-  return !mustKeepOff(instance, host) || isStopMode(host.spec.evacuation?.mode);
+  return !mustAvoidMember(instance, host) || isStopMode(host.spec.evacuation?.mode);
 }
 
 /** Whether the evacuation is over: the instance is at home and its member has resumed it, or it has no home to return to. */
@@ -79,7 +79,7 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   const { name } = home.metadata;
   if (status?.member === name) return findCondition(status, 'Running')?.reason !== evacuatedReason;
   const { member, clusterGroup } = spec.placement ?? {};
-  return (member ?? clusterGroup) !== undefined && !isRequested(instance, name, () => home);
+  return (member ?? clusterGroup) !== undefined && !isMemberRequested(instance, name, () => home);
 }
 
 /**
@@ -90,7 +90,7 @@ function trimNote(
   instance: Instance,
   { from, evictedFrom = [] }: InstanceStatusEvacuation,
   getMember: MaintenanceDeps['getMember'],
-): Entry['change'] {
+): InstancePlanEntry['change'] {
   const lasting = evictedFrom.filter((name) => {
     const member = getMember(name);
     return member !== undefined && isCordoned(member);

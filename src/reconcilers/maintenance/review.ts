@@ -11,15 +11,15 @@ import { withoutTenantText } from '../../api/tenant-text.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { predictFailure, type FailureDeps } from '../healing/predict-failure.ts';
-import { evaluateVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
+import { findQuorumRemovalBlocker, listObstacles, type RemovalFacts } from '../member/removal.ts';
 import { blocked, settled, type Step } from '../step.ts';
-import { isStopMode } from './find-tie.ts';
-import { describeEntry, Round, type Entry } from './plan.ts';
+import { isStopMode } from './find-auto-move-blocker.ts';
+import { describeEntry, PassReservations, type InstancePlanEntry } from './plan.ts';
 import { planMember } from './plan-member.ts';
 import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
-import { type Loss, type Workload, covers, findUnmet, listLosses } from '../healing/survival.ts';
+import { type FailureScenario, type Workload, mustSurviveScenario, findSurvivalProblem, listFailureScenarios } from '../healing/survival.ts';
 
 export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly removal: RemovalFacts;
@@ -48,7 +48,7 @@ export const expiry: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'
 };
 
 /** Reports the plan that the controllers would make. It is computed once, because it describes one point in time. */
-export const answer: Step<Draft<MaintenanceReview>, ReviewDeps> = {
+export const computeReviewPlanStep: Step<Draft<MaintenanceReview>, ReviewDeps> = {
   condition: readyCondition,
   isBookkeeping: true,
   run({ metadata, spec, status }, deps) {
@@ -81,7 +81,7 @@ function reviewMember(
 ): Plan | undefined {
   if (action === 'Fail') {
     const [scope, wanted] = failureDomain === undefined ? ['Member', name] : ['FailureDomain', failureDomain];
-    const loss = listLosses(deps.listMembers()).find((one) => one.scope === scope && one.name === wanted);
+    const loss = listFailureScenarios(deps.listMembers()).find((one) => one.scope === scope && one.name === wanted);
     return loss && reviewFailure(loss, deps);
   }
   const member = deps.getMember(name);
@@ -89,7 +89,7 @@ function reviewMember(
   if (action === 'Remove') return reviewRemoval(name, deps.removal);
   const evacuated = action === 'Evacuate';
   const supposed = { ...member, spec: { ...member.spec, evacuated, evacuation: { mode } } };
-  const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
+  const entries = deps.supposing(supposed, () => planMember(supposed, deps, new PassReservations(deps), shownMax));
   return {
     instances: entries.map((entry) =>
       describeEntry({ ...entry, message: describeOutage(entry, deps) ?? entry.message }),
@@ -100,13 +100,13 @@ function reviewMember(
   };
 }
 
-function describeOutage({ action, instance, message }: Entry, deps: ReviewDeps): string | undefined {
+function describeOutage({ action, instance, message }: InstancePlanEntry, deps: ReviewDeps): string | undefined {
   const blocker = action !== 'Stay' && shouldRun(instance) ? deps.startBlockerOf(instance) : undefined;
   return blocker && [`it would stay down once it stops: ${blocker.message}`, message ?? []].flat().join('; ');
 }
 
 /** Lists the instances that would stay down. One that is stopped because its evacuation mode requests that is not an obstacle. */
-function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDeps): string[] {
+function listLeftDown(member: Member, entries: readonly InstancePlanEntry[], deps: ReviewDeps): string[] {
   const { name } = member.metadata;
   const staying = entries
     .filter(({ action }) => action !== 'Move')
@@ -127,7 +127,7 @@ function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDep
   return [...staying, ...unstarted, ...unstartable].slice(0, shownMax);
 }
 
-function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
+function reviewFailure(loss: FailureScenario, deps: ReviewDeps): Plan {
   const { fates, quorumProblem } = predictFailure(loss.members, deps);
   const instances = [...fates.values()];
   const isLeftEmpty = (forward: NetworkForward): boolean =>
@@ -137,7 +137,7 @@ function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
     ) === true;
   const unmet = deps
     .listWorkloads()
-    .filter((one) => covers(one, loss) && findUnmet(one, { fates }) !== undefined);
+    .filter((one) => mustSurviveScenario(one, loss) && findSurvivalProblem(one, { fates }) !== undefined);
   const healed = instances.filter(({ action }) => action === 'Heal').length;
   const quorum = quorumProblem === undefined ? 'quorum is kept' : 'quorum is lost';
   return {
@@ -157,7 +157,7 @@ function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
 }
 
 function reviewRemoval(name: string, facts: RemovalFacts): Plan {
-  const quorumProblem = evaluateVotes(name, facts)?.message;
+  const quorumProblem = findQuorumRemovalBlocker(name, facts)?.message;
   const obstacles = listObstacles(name, facts).flatMap(({ message }) => message ?? []);
   const instances = facts.instancesOn(name).map((key) => ({ name: key, action: 'Delete' as const }));
   return {

@@ -9,7 +9,7 @@ export function isOnline({ status }: Member): boolean {
 }
 
 /** Returns why nothing new may be placed on the member, or undefined. The text completes "member a …". */
-export function unavailability(member: Member): string | undefined {
+export function findUnschedulableReason(member: Member): string | undefined {
   if (member.metadata.deletionTimestamp !== undefined) return 'is being removed';
   if (isWitness(member)) return 'is a witness';
   if (memberSettings(member.spec).evacuated) return 'is evacuated';

@@ -5,7 +5,7 @@ import { settled, type Step } from '../step.ts';
 import { isOnline } from './availability.ts';
 import type { OnlineDeps } from './online.ts';
 
-export interface AwaitedDeps extends Pick<OnlineDeps, 'nowMs' | 'offlineThresholdMs' | 'silenceOf'> {
+export interface ExpectedAbsenceDeps extends Pick<OnlineDeps, 'nowMs' | 'offlineThresholdMs' | 'silenceOf'> {
   /** Whether this leader is the first one since all hosts were powered off. */
   readonly isColdStart: boolean;
   readonly coldStartMs: () => number;
@@ -16,7 +16,7 @@ export interface AwaitedDeps extends Pick<OnlineDeps, 'nowMs' | 'offlineThreshol
  * Marks a member whose absence is expected, as after a cluster shutdown. The mark is stored, so that it outlasts this leader.
  * This step runs before `online`, so that the member is never seen offline without the mark.
  */
-export const awaited: Step<Draft<Member>, AwaitedDeps> = {
+export const expectedAbsenceStep: Step<Draft<Member>, ExpectedAbsenceDeps> = {
   run(draft, { coldStartMs, isColdStart, isShuttingDown, nowMs, offlineThresholdMs, silenceOf }) {
     const { metadata, status } = draft;
     const { ms, isHeard } = silenceOf(metadata.name);

@@ -1,5 +1,5 @@
 import type { Member } from '../../api/generated/member.ts';
-import { discardAnnotation } from '../../api/names.ts';
+import { discardStraysAnnotation } from '../../api/names.ts';
 import { straysOf } from '../../api/healing/strays.ts';
 import { settled, type Step } from '../step.ts';
 
@@ -7,14 +7,14 @@ import { settled, type Step } from '../step.ts';
  * Removes a discard request as soon as the host no longer has the stray. The same instance may be adopted and become a stray
  * again later, and the old request must not delete its disk then.
  */
-export const discards: Step<Member, unknown> = {
+export const pruneDiscardRequestsStep: Step<Member, unknown> = {
   run({ metadata, status }) {
-    const { [discardAnnotation]: desired, ...annotations } = metadata.annotations ?? {};
+    const { [discardStraysAnnotation]: desired, ...annotations } = metadata.annotations ?? {};
     if (desired === undefined) return settled;
     const strays = new Set(straysOf({ status }).map(({ id }) => id));
     const left = desired.split(',').filter((id) => strays.has(id));
     metadata.annotations =
-      left.length === 0 ? annotations : { ...annotations, [discardAnnotation]: left.join(',') };
+      left.length === 0 ? annotations : { ...annotations, [discardStraysAnnotation]: left.join(',') };
     return settled;
   },
 };

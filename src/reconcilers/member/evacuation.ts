@@ -1,10 +1,10 @@
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
-import { describeEntry, type Entry } from '../maintenance/plan.ts';
+import { describeEntry, type InstancePlanEntry } from '../maintenance/plan.ts';
 import { settled, type Step } from '../step.ts';
 
 export interface EvacuationDeps {
-  readonly planOf: (member: Member) => readonly Entry[];
+  readonly planOf: (member: Member) => readonly InstancePlanEntry[];
 }
 
 // The limit of listed instances. It keeps the object small, because every member watches every Member.

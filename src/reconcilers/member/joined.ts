@@ -2,7 +2,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import type { Outcome, Step } from '../step.ts';
 
-export interface JoinedDeps {
+export interface JoinTokenStepDeps {
   /** Returns undefined until the database has responded. */
   readonly isInDatabase: (member: string) => boolean | undefined;
   /** Ensures that a valid token exists for the name, and returns its Secret. */
@@ -12,7 +12,7 @@ export interface JoinedDeps {
 const lookAgainMs = 1_000;
 
 /** A Member that a user has created is a request to join, so this step issues the token for its host. */
-export const joined: Step<Draft<Member>, JoinedDeps> = {
+export const joinTokenStep: Step<Draft<Member>, JoinTokenStepDeps> = {
   condition: 'Joined',
   isBookkeeping: true,
   async run({ metadata: { name }, status }, { isInDatabase, offerToken }, signal): Promise<Outcome> {

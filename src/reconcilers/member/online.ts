@@ -11,12 +11,12 @@ import { describeMaintenance } from './evacuation.ts';
 export interface OnlineDeps {
   readonly nowMs: () => number;
   readonly offlineThresholdMs: () => number;
-  readonly silenceOf: (member: string) => Silence;
+  readonly silenceOf: (member: string) => HeartbeatAge;
   /** Returns the cluster's feature level, or undefined before the first member has reported one. */
   readonly clusterLevel: () => number | undefined;
 }
 
-export interface Silence {
+export interface HeartbeatAge {
   /** The time since the last heartbeat, or since this leader took over. */
   readonly ms: number;
   /** Whether this leader has ever heard from the member. */
@@ -24,7 +24,7 @@ export interface Silence {
 }
 
 /** Derives a member's state from its heartbeats. The leader keeps those in memory, so only a change causes a write. */
-export const online: Step<Draft<Member>, OnlineDeps> = {
+export const onlineConditionStep: Step<Draft<Member>, OnlineDeps> = {
   condition: 'Online',
   run(draft, { nowMs, offlineThresholdMs, silenceOf, clusterLevel }) {
     const silence = silenceOf(draft.metadata.name);
@@ -54,13 +54,13 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
 };
 
 /** A new leader has received no heartbeats yet, so the status from its predecessor holds until the threshold has passed. */
-function evaluate({ status }: Draft<Member>, { ms, isHeard }: Silence, thresholdMs: number): boolean {
+function evaluate({ status }: Draft<Member>, { ms, isHeard }: HeartbeatAge, thresholdMs: number): boolean {
   if (ms >= thresholdMs) return false;
   return isHeard || isTrue(status, 'Online');
 }
 
 /** Gives the time of the last heartbeat rather than its age, which would change the status in every pass. */
-function offlineMessage({ isHeard }: Silence, { status }: Draft<Member>, lastHeard: string): string {
+function offlineMessage({ isHeard }: HeartbeatAge, { status }: Draft<Member>, lastHeard: string): string {
   const known = findCondition(status, 'Online');
   if (known?.status === 'False') return known.message;
   if (isHeard) return `No heartbeat since ${lastHeard}`;

@@ -84,7 +84,7 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isForceRemoved(metadata);
   // Checked first, so that a refused removal has deleted nothing.
-  const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
+  const refusal = findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
   if (refusal !== undefined) return refusal;
   if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
   else await deps.deleteCephDisks(name, signal);
@@ -103,7 +103,7 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
 }
 
 /** Returns why the member cannot be removed now even with force, or undefined. */
-export function evaluateVotes(name: string, deps: RemovalFacts): Outcome | undefined {
+export function findQuorumRemovalBlocker(name: string, deps: RemovalFacts): Outcome | undefined {
   if (deps.countMembers() === 1) return blocked('LastMember', 'it is the only member of the cluster');
   const voters = deps.countOtherVoters(name);
   const needed = quorumOf(voters.all);

@@ -2,18 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
-import { toCarried, type Move } from '../../api/placement/move.ts';
+import { toMovingVolume, type Move } from '../../api/placement/move.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
-import { end } from './end.ts';
+import { endMove } from './end.ts';
 import { findDiskMoveBlocker } from './find-disk-move-blocker.ts';
 import type { MoveDeps } from './move-deps.ts';
-import { isAwaited } from './obstacles.ts';
+import { isAwaitedByEvacuation } from './obstacles.ts';
 
 export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   const { listCarried, movesLive, nowMs } = deps;
   const { metadata, status } = draft;
-  const volumes = listCarried(draft).map(toCarried);
+  const volumes = listCarried(draft).map(toMovingVolume);
   const shared = deps.listShared(draft);
   const sharedVolumes = namesOf(shared);
   const pool = deps.findNewPool(draft);
@@ -28,7 +28,7 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
     movesLive(draft);
   if (isLive && diskBlocker !== undefined) {
     const message = `${diskBlocker} cannot be moved live; unset migration.stateful to move it with a restart`;
-    end(draft, asked, { result: 'Failed', message }, deps);
+    endMove(draft, asked, { result: 'Failed', message }, deps);
     return;
   }
   const { live: _before, volumes: _carried, sharedVolumes: _shared, ...desired } = asked;
@@ -51,21 +51,21 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
  * Restarts a move whose volumes or pool changed. Fails it if an evacuation is waiting:
  * a tenant could otherwise block that by editing the spec repeatedly.
  */
-export function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
+export function restartMove(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const message = 'its volumes or its pool were changed during the move';
-  if (current.reason === 'Requested' && !isAwaited(draft, deps)) begin(draft, current, deps);
-  else end(draft, current, { result: 'Failed', message }, deps);
+  if (current.reason === 'Requested' && !isAwaitedByEvacuation(draft, deps)) begin(draft, current, deps);
+  else endMove(draft, current, { result: 'Failed', message }, deps);
 }
 
 /** Whether a volume was attached or detached during the move, or the target pool changed. */
-export function hasOtherDisks(
+export function haveDisksChanged(
   draft: Instance,
   { volumes = [], sharedVolumes = [], pool }: Move,
   { findNewPool, listCarried, listShared }: MoveDeps,
 ): boolean {
   return !isDeepStrictEqual(
     [volumes, sharedVolumes, pool],
-    [listCarried(draft).map(toCarried), namesOf(listShared(draft)), findNewPool(draft)],
+    [listCarried(draft).map(toMovingVolume), namesOf(listShared(draft)), findNewPool(draft)],
   );
 }
 

@@ -2,12 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import type { Outcome, Step } from '../step.ts';
-import { findDesiredMember, noteGroup } from '../instance/desired-member.ts';
+import { findDesiredMember, recordReachedMemberGroup } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 import { findTarget, retryMs } from './obstacles.ts';
 
 /** Extends the placement step so that its condition also reports where the instance is moving, or why it cannot move. */
-export function withMove<Deps>(
+export function withMoveProgress<Deps>(
   placement: Step<Draft<Instance>, Deps>,
 ): Step<Draft<Instance>, Deps & MoveDeps> {
   return {
@@ -15,7 +15,7 @@ export function withMove<Deps>(
     async run(draft, deps, signal) {
       const outcome = await placement.run(draft, deps, signal);
       // The instance may have been placed in this same pass.
-      noteGroup(draft, deps.getMember);
+      recordReachedMemberGroup(draft, deps.getMember);
       return describeMove(draft, deps) ?? outcome;
     },
   };

@@ -1,15 +1,15 @@
-import { describeClaim, findClaim, isFinalClaim, isMoveClaim } from '../../api/instance/claim.ts';
-import { isParked } from '../../api/placement/evacuation.ts';
+import { describeClaim, findDisruptionClaim, claimRemovesInstance, isMoveClaim } from '../../api/instance/claim.ts';
+import { isStoppedByEvacuation } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { isOtherName } from '../../api/placement/is-renamed-from.ts';
+import { isRenamePair } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
-import { unavailability } from '../member/availability.ts';
-import { isStopMode } from '../maintenance/find-tie.ts';
-import { mustKeepOff } from '../maintenance/leave.ts';
-import { findDesiredMember, isRequested } from '../instance/desired-member.ts';
+import { findUnschedulableReason } from '../member/availability.ts';
+import { isStopMode } from '../maintenance/find-auto-move-blocker.ts';
+import { mustAvoidMember } from '../maintenance/leave.ts';
+import { findDesiredMember, isMemberRequested } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 
 interface Obstacle {
@@ -29,7 +29,7 @@ export function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDe
   const { lastMove } = draft.status;
   if (
     lastMove?.result !== 'Failed' ||
-    !isRequested(draft, lastMove.to, getMember) ||
+    !isMemberRequested(draft, lastMove.to, getMember) ||
     lastMove.generation !== draft.metadata.generation
   )
     return 0;
@@ -43,7 +43,7 @@ export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | s
   const { member = '', lastMove } = draft.status;
   // During an evacuation, a requested move gets only one attempt. The owner could otherwise block the evacuation by naming
   // one target after another.
-  if (lastMove?.from === member && isAwaited(draft, deps))
+  if (lastMove?.from === member && isAwaitedByEvacuation(draft, deps))
     return { kind: 'unavailable', message: `the evacuation of member ${member} takes precedence` };
   if (!desired.startsWith('@')) return findObstacle(draft, desired, deps) ?? desired;
   const place = deps.findPlace(draft, { reason: 'move' });
@@ -80,11 +80,11 @@ function findClaimObstacle(instance: Instance, deps: MoveDeps): Obstacle | undef
   const { renamedFrom } = instance.status ?? {};
   // A rename ends when the instance with the former name has handed over its snapshots, and is being deleted.
   const former = renamedFrom === undefined ? undefined : getInstance(renamedFrom);
-  if (former !== undefined && isOtherName(instance, former) && !isDeleting(former.metadata))
+  if (former !== undefined && isRenamePair(instance, former) && !isDeleting(former.metadata))
     return { kind: 'claim', message: `waiting for its rename from ${former.metadata.name}` };
-  const claim = findClaim(instance);
-  if (claim === undefined || isMoveClaim(claim) || (isForecast && !isFinalClaim(claim))) return undefined;
-  return { kind: isFinalClaim(claim) ? 'unfit' : 'claim', message: describeClaim(claim) };
+  const claim = findDisruptionClaim(instance);
+  if (claim === undefined || isMoveClaim(claim) || (isForecast && !claimRemovesInstance(claim))) return undefined;
+  return { kind: claimRemovesInstance(claim) ? 'unfit' : 'claim', message: describeClaim(claim) };
 }
 
 /**
@@ -105,7 +105,7 @@ export function findTargetObstacle(
 ): Obstacle | undefined {
   const member = getMember(name);
   if (member === undefined) return { kind: 'unfit', message: `member "${name}" does not exist` };
-  const away = unavailability(member);
+  const away = findUnschedulableReason(member);
   if (away !== undefined)
     return { kind: isTakenOut(member) ? 'unavailable' : 'outage', message: `member ${name} ${away}` };
   const { kind, message } = findPlace(draft, { reason: 'move', member: name });
@@ -118,7 +118,7 @@ function isTakenOut(member: Member): boolean {
 }
 
 /** Whether an evacuation is waiting for the instance to leave or to stop. */
-export function isAwaited(draft: Draft<Instance>, { getMember }: MoveDeps): boolean {
+export function isAwaitedByEvacuation(draft: Draft<Instance>, { getMember }: MoveDeps): boolean {
   const member = getMember(draft.status.member ?? '');
-  return member !== undefined && mustKeepOff(draft, member) && !isParked(draft);
+  return member !== undefined && mustAvoidMember(draft, member) && !isStoppedByEvacuation(draft);
 }

@@ -18,7 +18,7 @@ export interface AllocationDeps {
 }
 
 /** Allocates a network's subnets, which must not overlap another network's. With `auto`, it keeps those that it has. */
-export const allocation: Step<Draft<Network>, AllocationDeps> = {
+export const subnetAllocationStep: Step<Draft<Network>, AllocationDeps> = {
   condition: 'Allocated',
   run: allocateSubnets,
 };

@@ -16,7 +16,7 @@ export const routeScope = '#routes';
  * Tracks which object holds which value, cluster-wide. An allocation is recorded synchronously, before it is stored, so
  * concurrent requests cannot get the same value. If two stored objects have the same value, the first one seen holds it.
  */
-export class Claims {
+export class AllocationRegistry {
   readonly #holders = new Map<string, Map<string, string>>();
   readonly #held = new Map<string, Claim[]>();
 

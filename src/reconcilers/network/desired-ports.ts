@@ -14,7 +14,7 @@ import type { Devices } from '../instance/devices.ts';
  * Whether a renamed instance has released its addresses to its successor. It keeps them while it runs, because another instance
  * might otherwise get them.
  */
-export function hasLeftItsAddresses({ status }: Pick<Instance, 'status'>): boolean {
+export function hasReleasedAddresses({ status }: Pick<Instance, 'status'>): boolean {
   return status?.renamedTo !== undefined && (status.state ?? 'Stopped') === 'Stopped';
 }
 
@@ -27,7 +27,7 @@ export function listDesiredPorts(
   const { metadata, status } = instance;
   const { name, namespace = defaultNamespace, uid = '', labels } = metadata;
   const member = status?.member;
-  if (member === undefined || hasLeftItsAddresses(instance)) return [];
+  if (member === undefined || hasReleasedAddresses(instance)) return [];
   const owner = { apiVersion: musterApiVersion, kind: 'Instance', name, uid, controller: true };
   return [...devices].flatMap(([device, { nic }]) => {
     const network = nic && getNetwork(nic.network);

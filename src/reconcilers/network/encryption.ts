@@ -3,7 +3,7 @@ import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { findWireGuardPort, listGivenEndpoints } from '../../api/network/encryption.ts';
+import { findWireGuardPort, listConfiguredTunnelEndpoints } from '../../api/network/encryption.ts';
 import { hasTunnels } from '../../api/network/network.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';
@@ -14,7 +14,7 @@ export interface WireGuardPeersDeps {
   readonly listNetworks: () => readonly Network[];
 }
 
-export interface EncryptedDeps {
+export interface EncryptionStatusDeps {
   readonly getCluster: () => Cluster | undefined;
 }
 
@@ -27,7 +27,7 @@ export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
     const held = new Map(draft.status.wireGuardPeers?.map(({ member, address }) => [member, address]));
     draft.status.wireGuardPeers = undefined;
     if (findWireGuardPort(draft) === undefined) return settled;
-    const given = new Map(listGivenEndpoints(listNetworks()));
+    const given = new Map(listConfiguredTunnelEndpoints(listNetworks()));
     const used = new Set(held.values());
     draft.status.wireGuardPeers = withoutWitnesses(listMembers())
       .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
@@ -54,7 +54,7 @@ function chooseAddress(uid: string, used: ReadonlySet<string>): string {
 }
 
 /** Records the encryption in the network, whose default MTU follows it. */
-export const encrypted: Step<Draft<Network>, EncryptedDeps> = {
+export const encryptionStatusStep: Step<Draft<Network>, EncryptionStatusDeps> = {
   run(draft, { getCluster }) {
     const port = findWireGuardPort(getCluster());
     draft.status.wireGuardPort = hasTunnels(draft) ? port : undefined;

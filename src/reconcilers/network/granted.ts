@@ -4,12 +4,12 @@ import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Step } from '../step.ts';
 
-export interface GrantedDeps {
+export interface DnsmasqGrantDeps {
   readonly getCluster: () => Cluster | undefined;
 }
 
 /** Makes a network unready while its `raw.dnsmasq` lacks a grant. The members run it without those lines meanwhile. */
-export function withGrants<Deps>(step: Step<Draft<Network>, Deps>): Step<Draft<Network>, Deps & GrantedDeps> {
+export function withDnsmasqGrantCheck<Deps>(step: Step<Draft<Network>, Deps>): Step<Draft<Network>, Deps & DnsmasqGrantDeps> {
   return {
     ...step,
     run(draft, deps, signal) {

@@ -3,21 +3,21 @@ import { isIP } from 'node:net';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
-import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
+import { hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { deriveIpv6 } from '../../base/net/eui64.ts';
-import { formatIpv4, isInRanges, lendableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
+import { formatIpv4, isInRanges, allocatableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 import { withoutPort } from '../../base/net/without-port.ts';
-import { claimsOfNetwork, tunnelScope, type Claims } from './claims.ts';
+import { claimsOfNetwork, tunnelScope, type AllocationRegistry } from './claims.ts';
 import { findFanBlock } from './fan.ts';
 
-export interface JoinedDeps {
+export interface TunnelMeshDeps {
   readonly listMembers: () => readonly Member[];
-  readonly claims: Claims;
+  readonly claims: AllocationRegistry;
   /** The addresses that the network's instances report. A bridge that was not joined before has leases, but no ports yet. */
   readonly listInstanceAddresses: () => readonly string[];
 }
@@ -28,18 +28,18 @@ const tunnelIds = 2 ** 24 - 1;
  * Plans the mesh of a bridge that spans members: a tunnel ID, and each member's tunnel endpoint and node addresses. Offline
  * members keep their entries. A member that lacks something reports that in its part, and does not block the others.
  */
-export const joined: Step<Draft<Network>, JoinedDeps> = {
+export const tunnelMeshStep: Step<Draft<Network>, TunnelMeshDeps> = {
   run(draft, deps) {
     const { claims } = deps;
     const { metadata, status } = draft;
     status.tunnelId = hasTunnels(draft) ? chooseTunnelId(draft, claims) : undefined;
-    status.nodes = isJoinedBridge(draft) ? listNodes(draft, deps) : undefined;
+    status.nodes = isOverlayBridge(draft) ? listNodes(draft, deps) : undefined;
     claims.add(metadata.name, claimsOfNetwork(draft));
     return findTunnelProblem(draft) ?? settled;
   },
 };
 
-function chooseTunnelId(network: Draft<Network>, claims: Claims): number | undefined {
+function chooseTunnelId(network: Draft<Network>, claims: AllocationRegistry): number | undefined {
   const { name, uid = '' } = network.metadata;
   const isFree = (id: number): boolean => claims.isFreeFor(name, { scope: tunnelScope, value: `${id}` });
   const desired = networkSettings(network).bridge.tunnelId;
@@ -57,13 +57,13 @@ function findTunnelProblem(network: Draft<Network>): Outcome | undefined {
   return blocked('TunnelIdTaken', message, true);
 }
 
-function listNodes(network: Draft<Network>, deps: JoinedDeps): NetworkStatusNode[] {
+function listNodes(network: Draft<Network>, deps: TunnelMeshDeps): NetworkStatusNode[] {
   const { claims, listMembers, listInstanceAddresses } = deps;
   const { name: scope, uid = '' } = network.metadata;
   const { ipv4Address: subnet, ipv6Address, nodes = [] } = network.status;
   const known = new Map(nodes.map((node) => [node.name, node]));
   const { bridge, ipv4 } = networkSettings(network);
-  const ranges = subnet === undefined ? [] : lendableRanges({ address: subnet, dhcpRanges: ipv4.dhcpRanges });
+  const ranges = subnet === undefined ? [] : allocatableRanges({ address: subnet, dhcpRanges: ipv4.dhcpRanges });
   const fits = (value: string | undefined): value is string =>
     value !== undefined &&
     value !== hostOfCidr(subnet ?? '') &&

@@ -7,20 +7,20 @@ import { deriveIpv6, isDerivedIpv6 } from '../../base/net/eui64.ts';
 import {
   countRanges,
   isInRanges,
-  lendableRanges,
+  allocatableRanges,
   usableRange,
   walkRanges,
 } from '../../base/net/ipv4-ranges.ts';
 import { containsSubnet, hostOfCidr, overlaps } from '../../base/net/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
-import { claimsOfPort, routeScope, type Claims } from './claims.ts';
+import { claimsOfPort, routeScope, type AllocationRegistry } from './claims.ts';
 import { findFanBlock } from './fan.ts';
 
 export interface PortAllocationDeps {
   readonly getNetwork: (name: string) => Network | undefined;
   readonly listNetworks: () => readonly Network[];
-  readonly claims: Claims;
+  readonly claims: AllocationRegistry;
   /** Returns the instance's observed addresses, which may date from before the network spanned members. */
   readonly listSeenAddresses: () => readonly string[];
 }
@@ -82,7 +82,7 @@ function chooseIpv4({ port, network, isFree }: Asking, seen: readonly string[]):
     return isFree(desired) ? desired : taken(desired, name);
   }
   const { bridge, ipv4 } = networkSettings(network);
-  const ranges = lendableRanges({ address, dhcpRanges: ipv4.dhcpRanges });
+  const ranges = allocatableRanges({ address, dhcpRanges: ipv4.dhcpRanges });
   const fits = (one: string | undefined): boolean =>
     one !== undefined && isInRanges(ranges, one) && isFree(one);
   const node = network.status?.nodes?.find((one) => one.name === port.spec.member);

@@ -2,7 +2,7 @@ import type { Network, NetworkStatusMember } from '../../api/generated/network.t
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { createdOnMembers, type ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 
 /** A blocking firewall is reported but leaves the network ready: it is only inferred from its rules, and may be intentional. */
@@ -20,12 +20,12 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     if (outcome.kind === 'settled' && cut !== undefined) return blocked('TunnelBlocked', cut);
     const probing = members.filter((one) => one.probing === true && online.includes(one.name));
     if (outcome.kind === 'settled' && probing.length > 0)
-      return blocked('Creating', `probing the tunnels of ${enumerate(probing.map(({ name }) => name))}`);
+      return blocked('Creating', `probing the tunnels of ${formatTruncatedNames(probing.map(({ name }) => name))}`);
     const walled = members.filter(({ firewall }) => firewall !== undefined).map(({ name }) => name);
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {
       kind: 'settled',
-      message: `a firewall on ${enumerate(walled)} blocks its traffic; "muster doctor" shows what to do`,
+      message: `a firewall on ${formatTruncatedNames(walled)} blocks its traffic; "muster doctor" shows what to do`,
     };
   },
 };
@@ -41,5 +41,5 @@ function describeCutPairs(
     )
     .filter(({ pair }) => pair.every((name) => online.includes(name)));
   const pairs = new Set(cuts.map(({ pair }) => pair.join(' to ')));
-  return cuts[0] && `the tunnel from ${enumerate([...pairs].toSorted())} does not work: ${cuts[0].message}`;
+  return cuts[0] && `the tunnel from ${formatTruncatedNames([...pairs].toSorted())} does not work: ${cuts[0].message}`;
 }

@@ -5,7 +5,7 @@ import type { ZoneContent } from '../../api/network/zone-records.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, type Step } from '../step.ts';
 
-export interface PublishedDeps {
+export interface ZoneSerialDeps {
   readonly buildContent: () => ZoneContent;
   readonly getNetwork: (name: string) => Network | undefined;
   readonly nowMs: () => number;
@@ -15,7 +15,7 @@ export interface PublishedDeps {
  * Gives each version of the zone's content one serial, so that a secondary server may query any member. A missing
  * network does not block the other records.
  */
-export const published: Step<Draft<NetworkZone>, PublishedDeps> = {
+export const zoneSerialStep: Step<Draft<NetworkZone>, ZoneSerialDeps> = {
   condition: 'Published',
   run({ spec, status }, { buildContent, getNetwork, nowMs }) {
     const { digest, lines } = buildContent();

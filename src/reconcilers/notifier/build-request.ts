@@ -5,7 +5,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Notifier } from '../../api/generated/notifier.ts';
 import { isOwnComponent, systemNamespace } from '../../api/names.ts';
 import { formatKey } from '../../api/resource.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
 export interface Webhook {
@@ -106,16 +106,16 @@ function describeEvent({
   type = 'Normal',
 }: Event) {
   const [kind, namespace, name] = [involvedObject.kind, involvedObject.namespace, involvedObject.name].map(
-    (text) => text && briefLine(text, 253),
+    (text) => text && sanitizeAndTruncateLine(text, 253),
   );
   return {
     id: `${metadata.uid ?? ''}-${count}`,
     time: lastTimestamp ?? metadata.creationTimestamp,
-    type: briefLine(type, 16),
-    reason: briefLine(reason, 128),
+    type: sanitizeAndTruncateLine(type, 16),
+    reason: sanitizeAndTruncateLine(reason, 128),
     count,
     object: { kind, namespace, name },
-    message: briefLine(message, longestMessage),
+    message: sanitizeAndTruncateLine(message, longestMessage),
     reporter: isOwnComponent(reportingComponent) ? 'muster' : 'user',
   };
 }

@@ -8,8 +8,8 @@ import {
   type Service,
 } from '../../api/policy/compiled-policy.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
-import { gatewaysOf, nameserversOf, proberOf, type LogicalNetwork } from './logical-network.ts';
-import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } from './rows.ts';
+import { gatewaysOf, nameserversOf, healthCheckSourceIpOf, type LogicalNetwork } from './logical-network.ts';
+import { families, familyOf, hashOf, matchAnySubnet, buildOvsdbMap, omitAbsentValues, row, type Row } from './rows.ts';
 
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
 const firstPriority = 30_000;
@@ -51,7 +51,7 @@ export function renderAcls(
           match: `${direction === 'egress' ? 'inport' : 'outport'} == @${name} && ${match}`,
           action: actions[action],
           log: isLogged,
-          options: pairs(direction === 'egress' ? { 'apply-after-lb': 'true' } : {}),
+          options: buildOvsdbMap(direction === 'egress' ? { 'apply-after-lb': 'true' } : {}),
         }),
       );
     });
@@ -90,16 +90,16 @@ function listRules(group: NicGroup, direction: Direction, problems: string[]): r
 }
 
 function matchServices(logical: LogicalNetwork): string {
-  const dhcp = matchAny('dst', [
+  const dhcp = matchAnySubnet('dst', [
     '255.255.255.255',
     'ff02::1:2',
     ...gatewaysOf(logical.network).map(hostOfCidr),
   ]);
-  const dns = matchAny('dst', nameserversOf(logical));
-  const parts = present(
+  const dns = matchAnySubnet('dst', nameserversOf(logical));
+  const parts = omitAbsentValues(
     dhcp && `udp.dst == {67, 547} && ${dhcp}`,
     dns && `(udp.dst == 53 || tcp.dst == 53) && ${dns}`,
-    matchAny('dst', gatewaysOf(logical.network).map(proberOf)),
+    matchAnySubnet('dst', gatewaysOf(logical.network).map(healthCheckSourceIpOf)),
     'nd || nd_rs || mldv1 || mldv2',
   );
   return anyOf(parts);
@@ -114,7 +114,7 @@ function formatMatch({ matches }: FlatRule, direction: Direction, prefix: string
       ),
     );
   const formatOne = ({ local, peers, services }: Match): readonly string[] =>
-    present(
+    omitAbsentValues(
       peers && inSets(side, peers),
       local && inSets(ownSide, [local]),
       services && anyOf(services.map(formatService)),
@@ -125,14 +125,14 @@ function formatMatch({ matches }: FlatRule, direction: Direction, prefix: string
 function formatService(service: Service): string {
   if ('first' in service) {
     const { protocol, source } = service;
-    return present(
+    return omitAbsentValues(
       formatPorts(protocol, 'dst', service),
       source && formatPorts(protocol, 'src', source),
     ).join(' && ');
   }
   const { type, code } = service;
   const icmp = service.protocol === 'icmp' ? 'icmp4' : 'icmp6';
-  return present(
+  return omitAbsentValues(
     icmp,
     type !== undefined && `${icmp}.type == ${type}`,
     code !== undefined && `${icmp}.code == ${code}`,
@@ -142,7 +142,7 @@ function formatService(service: Service): string {
 function formatPorts(protocol: string, end: string, { first, last }: PortRange): string {
   const field = `${protocol}.${end}`;
   if (first === last) return `${field} == ${first}`;
-  return present(protocol, first > 0 && `${field} >= ${first}`, last < 65_535 && `${field} <= ${last}`).join(
+  return omitAbsentValues(protocol, first > 0 && `${field} >= ${first}`, last < 65_535 && `${field} <= ${last}`).join(
     ' && ',
   );
 }

@@ -1,8 +1,8 @@
-import { logicalName, logicalPortName } from '../../api/network/ovn.ts';
+import { ovnRowNamePrefix, logicalPortName } from '../../api/network/ovn.ts';
 import type { CompiledForward, ForwardedPorts } from '../../api/policy/forwards.ts';
 import { parseKey } from '../../api/resource.ts';
-import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';
-import { familyOf, pairs, row, type Row } from './rows.ts';
+import { gatewaysOf, healthCheckSourceIpOf, type LogicalNetwork } from './logical-network.ts';
+import { familyOf, buildOvsdbMap, row, type Row } from './rows.ts';
 
 /** The limit of load balancer entries. OVN has no port ranges, so each port is an entry with all targets. */
 const maxEntries = 10_000;
@@ -60,7 +60,7 @@ export function renderDrainingBalancer({ forwards, network }: LogicalNetwork): r
   const vips = new Map(
     [...Map.groupBy(addresses, familyOf)].map(([family, own]) => [droppedAddresses[family], own.join()]),
   );
-  return [row('Load_Balancer', 'draining', { name: `${logicalName(network.metadata)} draining`, vips })];
+  return [row('Load_Balancer', 'draining', { name: `${ovnRowNamePrefix(network.metadata)} draining`, vips })];
 }
 
 function listEntries(
@@ -83,20 +83,20 @@ function renderBalancer(
   const key = part === undefined ? forward.key : `${forward.key} ${part}`;
   const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(listenAddress));
   const check = protocol === 'all' || subnet === undefined ? undefined : forward.healthCheck;
-  const prober = subnet === undefined ? '' : bracket(proberOf(subnet));
+  const prober = subnet === undefined ? '' : bracket(healthCheckSourceIpOf(subnet));
   const options =
     check &&
-    pairs({
+    buildOvsdbMap({
       interval: check.intervalSeconds,
       timeout: check.timeoutSeconds,
       success_count: check.successCount,
       failure_count: check.failureCount,
     });
   return row('Load_Balancer', `${key} ${protocol}`, {
-    name: `${logicalName(network.metadata)} ${key} ${protocol}`,
+    name: `${ovnRowNamePrefix(network.metadata)} ${key} ${protocol}`,
     protocol: protocol === 'all' ? [] : protocol,
     vips,
-    options: pairs({ reject: 'true', neighbor_responder: 'all' }),
+    options: buildOvsdbMap({ reject: 'true', neighbor_responder: 'all' }),
     health_check:
       options === undefined
         ? []

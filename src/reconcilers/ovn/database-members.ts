@@ -1,7 +1,7 @@
 import type { ClusterStatusOvnDatabase } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { isOnline, unavailability } from '../member/availability.ts';
+import { isOnline, findUnschedulableReason } from '../member/availability.ts';
 
 export type OvnDatabaseMember = ClusterStatusOvnDatabase;
 
@@ -42,7 +42,7 @@ export function planDatabaseMembers({
   now,
 }: DatabaseMemberFacts): DatabaseMemberPlan {
   const able = members
-    .filter((member) => unavailability(member) === undefined)
+    .filter((member) => findUnschedulableReason(member) === undefined)
     .flatMap((member) => toDatabaseMember(member, now));
   const connected = seats.filter((seat) => isConnected(seat, members));
   if (connected.length === 0) {
@@ -72,7 +72,7 @@ export function planDatabaseMembers({
     if (holder === undefined) return true;
     // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
     if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
-    return connected.length === maxSeats && unavailability(holder) !== undefined && spares.length > 0;
+    return connected.length === maxSeats && findUnschedulableReason(holder) !== undefined && spares.length > 0;
   });
   if (leaving !== undefined) return planOf(present.filter((seat) => seat !== leaving));
   const [next] = byPreference(spares, members);

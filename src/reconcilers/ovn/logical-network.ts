@@ -2,7 +2,7 @@ import type { Network } from '../../api/generated/network.ts';
 import type { CompiledPolicy } from '../../api/policy/compiled-policy.ts';
 import type { CompiledForward } from '../../api/policy/forwards.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
-import { present } from './rows.ts';
+import { omitAbsentValues } from './rows.ts';
 import type { UplinkRoute } from './uplinks.ts';
 
 /** A NIC with allocated addresses. */
@@ -36,7 +36,7 @@ export interface LogicalNetwork extends Segment {
 
 /** The router's addresses, each with the size of its subnet. */
 export function gatewaysOf({ status }: Network): readonly string[] {
-  return present(status?.ipv4Address, status?.ipv6Address);
+  return omitAbsentValues(status?.ipv4Address, status?.ipv6Address);
 }
 
 export function subnetsOf({ network, ports }: Segment): readonly string[] {
@@ -49,6 +49,6 @@ export function nameserversOf({ network, way }: LogicalNetwork): readonly string
 }
 
 /** Returns the source address for health checks. OVN claims it, so it is the unused subnet address and not the router's. */
-export function proberOf(gateway: string): string {
+export function healthCheckSourceIpOf(gateway: string): string {
   return hostOfCidr(canonicalSubnet(gateway));
 }

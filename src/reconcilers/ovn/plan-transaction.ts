@@ -1,7 +1,7 @@
 import type { Atom, Row, Table, Value } from './rows.ts';
 
 /** A row with our marker, with its columns in RFC 7047 format. */
-export interface FoundRow {
+export interface ExistingManagedRow {
   readonly table: Table;
   readonly uuid: string;
   readonly key: string;
@@ -10,7 +10,7 @@ export interface FoundRow {
 
 export type Operation = Readonly<Record<string, unknown>>;
 
-export const keyMark = 'muster-key';
+export const rowKeyExternalId = 'muster-key';
 
 /**
  * Returns the operations of one transaction that bring an owner's rows to the desired state; none if they already match.
@@ -18,7 +18,7 @@ export const keyMark = 'muster-key';
  */
 export function planTransaction(
   roots: readonly Row[],
-  found: readonly FoundRow[],
+  found: readonly ExistingManagedRow[],
   marks: Readonly<Record<string, string>>,
 ): readonly Operation[] {
   const wanted = collect(roots, new Map());
@@ -37,7 +37,7 @@ export function planTransaction(
     const encoded = Object.entries(columns).map(([name, value]) => [name, encode(value)] as const);
     const there = known.get(id);
     if (there === undefined) {
-      const ids = ['map', Object.entries({ ...marks, [keyMark]: key })];
+      const ids = ['map', Object.entries({ ...marks, [rowKeyExternalId]: key })];
       return [
         {
           op: 'insert',
@@ -70,7 +70,7 @@ function idOf({ table, key }: Pick<Row, 'key' | 'table'>): string {
   return `${table} ${key}`;
 }
 
-function whereIs({ uuid }: FoundRow): unknown {
+function whereIs({ uuid }: ExistingManagedRow): unknown {
   return [['_uuid', '==', ['uuid', uuid]]];
 }
 

@@ -9,7 +9,7 @@ export const programmedCondition = 'Programmed';
 const passingReasons = ['NoDatabase', 'NoGateway'];
 
 /** Keeps an OVN network unready until the controller that writes OVN's database reports it as programmed. */
-export const programmed: Step<Draft<Network>, ReadyDeps> = {
+export const awaitOvnProgrammedStep: Step<Draft<Network>, ReadyDeps> = {
   run(draft, { listOnlineMembers }) {
     if (!isOvn(draft)) return settled;
     const said = findCondition(draft.status, programmedCondition);

@@ -2,18 +2,18 @@ import type { Member } from '../../api/generated/member.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { addressesOfPort, arePeers } from '../../api/network/network.ts';
-import { isOvn, logicalName } from '../../api/network/ovn.ts';
+import { isOvn, ovnRowNamePrefix } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
 import { renderAddressSets, renderAcls } from './acls.ts';
 import { renderBalancers, renderDrainingBalancer } from './balancers.ts';
 import { gatewaysOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
 import { renderRouter, renderRouterLink } from './router.ts';
-import { hashOf, present, row, type Row } from './rows.ts';
-import { renderNames, renderPorts } from './switch-ports.ts';
-import { planUplinkRoutes, routerHwaddr, type WayVerdict } from './uplinks.ts';
+import { hashOf, omitAbsentValues, row, type Row } from './rows.ts';
+import { renderDnsRecords, renderPorts } from './switch-ports.ts';
+import { planUplinkRoutes, routerHwaddr, type UplinkRouteResult } from './uplinks.ts';
 
-export interface OvnWorld {
+export interface OvnRenderInputs {
   readonly clusterId: string;
   /** All networks, not only those of type OVN. */
   readonly networks: readonly Network[];
@@ -32,7 +32,7 @@ export interface OvnWorld {
 export interface RenderedCluster {
   /** The rows by owner, which is a network or the owner of the shared rows. */
   readonly rows: ReadonlyMap<string, readonly Row[]>;
-  readonly ways: ReadonlyMap<string, WayVerdict>;
+  readonly ways: ReadonlyMap<string, UplinkRouteResult>;
   /** An entry for each network that has rows. */
   readonly problems: ReadonlyMap<string, readonly string[]>;
 }
@@ -44,7 +44,7 @@ interface RenderedNetwork {
 }
 
 /** Returns all rows that the northbound database must hold for this cluster. */
-export function renderCluster(world: OvnWorld): RenderedCluster {
+export function renderCluster(world: OvnRenderInputs): RenderedCluster {
   const { networks, members } = world;
   const ways = planUplinkRoutes(networks, members, world.listenAddresses);
   const portsOn = Map.groupBy(
@@ -55,7 +55,7 @@ export function renderCluster(world: OvnWorld): RenderedCluster {
   const segments = new Map<string, Segment>();
   for (const network of networks.filter((one) => isOvn(one) && gatewaysOf(one).length > 0)) {
     const ports = (portsOn.get(network.metadata.name) ?? []).flatMap((port) => {
-      const places = new Set(present(port.spec.member, world.findLiveTarget(port)));
+      const places = new Set(omitAbsentValues(port.spec.member, world.findLiveTarget(port)));
       return toLogicalPort(
         network,
         port,
@@ -81,7 +81,7 @@ export function renderCluster(world: OvnWorld): RenderedCluster {
       barredSet: `${prefix}_${isPrivate(network) ? 'all' : 'private'}`,
       ...world.compileRules(network, portsOn.get(name) ?? []),
     });
-    rows.set(logicalName(network.metadata), rendered.rows);
+    rows.set(ovnRowNamePrefix(network.metadata), rendered.rows);
     problems.set(name, rendered.problems);
   }
   return { rows, ways, problems };
@@ -124,9 +124,9 @@ function renderNetwork(logical: LogicalNetwork): RenderedNetwork {
   const ports = renderPorts(logical);
   const balancers = renderBalancers(logical, problems);
   const inside = row('Logical_Switch', 'inside', {
-    name: logicalName(network.metadata),
+    name: ovnRowNamePrefix(network.metadata),
     ports: [renderRouterLink(network, 'inside'), ...ports.values()],
-    dns_records: renderNames(logical),
+    dns_records: renderDnsRecords(logical),
     load_balancer: balancers,
   });
   return {

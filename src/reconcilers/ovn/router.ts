@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { logicalName, physicalName } from '../../api/network/ovn.ts';
+import { ovnRowNamePrefix, physicalNetworkName } from '../../api/network/ovn.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import {
   gatewaysOf,
@@ -9,7 +9,7 @@ import {
   type LogicalNetwork,
   type Segment,
 } from './logical-network.ts';
-import { families, familyOf, matchAny, pairs, present, row, type Row } from './rows.ts';
+import { families, familyOf, matchAnySubnet, buildOvsdbMap, omitAbsentValues, row, type Row } from './rows.ts';
 import { routerHwaddr, type UplinkRoute } from './uplinks.ts';
 
 interface RouterParts {
@@ -25,18 +25,18 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
   const { network, way, peers } = logical;
   const parts = [
     renderInside(logical),
-    ...present(way && renderOutside(logical, way)),
+    ...omitAbsentValues(way && renderOutside(logical, way)),
     ...peers.map((peer) => renderPeering(network, peer)),
   ];
   const all = (part: keyof RouterParts): readonly Row[] => parts.flatMap((one) => one[part] ?? []);
   const router = row('Logical_Router', 'router', {
-    name: logicalName(network.metadata),
+    name: ovnRowNamePrefix(network.metadata),
     ports: all('ports'),
     static_routes: all('routes'),
     policies: all('policies'),
     nat: all('nat'),
     load_balancer: balancers,
-    options: pairs({
+    options: buildOvsdbMap({
       // Without these two options, each router on an uplink has flows for every other router on it.
       always_learn_from_arp_request: 'false',
       dynamic_neigh_routers: 'true',
@@ -55,7 +55,7 @@ export function renderRouterLink(network: Network, side: 'inside' | 'outside'): 
     type: 'router',
     addresses: 'router',
     // `nat-addresses` makes a gateway chassis that takes over announce the router's addresses.
-    options: pairs({
+    options: buildOvsdbMap({
       'router-port': portNameOf(network, side),
       'nat-addresses': side === 'outside' ? 'router' : undefined,
     }),
@@ -77,7 +77,7 @@ function renderInside(logical: LogicalNetwork): RouterParts {
     name: portNameOf(network, 'inside'),
     mac: routerHwaddr(network),
     networks: gatewaysOf(network),
-    ipv6_ra_configs: pairs(network.status?.ipv6Address !== undefined && ipv6.dhcp ? advertisements : {}),
+    ipv6_ra_configs: buildOvsdbMap(network.status?.ipv6Address !== undefined && ipv6.dhcp ? advertisements : {}),
   });
   const routes = ports.flatMap((nic) =>
     nic.routes.flatMap((subnet) => renderRoute(subnet, nic.addresses, portNameOf(network, 'inside'))),
@@ -97,9 +97,9 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
     name,
     mac: routerHwaddr(network),
     networks: legs.map(({ own }) => own),
-    options: pairs({ gateway_mtu: settings.bridge.mtu }),
+    options: buildOvsdbMap({ gateway_mtu: settings.bridge.mtu }),
     ha_chassis_group: row('HA_Chassis_Group', 'gateways', {
-      name: logicalName(network.metadata),
+      name: ovnRowNamePrefix(network.metadata),
       ha_chassis: chassis,
     }),
   });
@@ -107,9 +107,9 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
     name: portNameOf(network, 'uplink'),
     type: 'localnet',
     addresses: 'unknown',
-    tag_request: present(vlan),
+    tag_request: omitAbsentValues(vlan),
     ...(vlan === undefined ? { tag: [] } : {}),
-    options: pairs({ network_name: physicalName(uplink) }),
+    options: buildOvsdbMap({ network_name: physicalNetworkName(uplink) }),
   });
   const sides = legs.flatMap(({ own, next }) => {
     const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(own));
@@ -160,14 +160,14 @@ function renderBorder(
   const nextHops = legs.map(({ next }) => hostOfCidr(next));
   // The first match decides. The next hop stays reachable even if routing is off, because it serves DNS.
   const rules = [
-    ['drop', isIncoming, matchAny('src', insiders)],
-    ['allow', isIncoming, matchAny('src', nextHops)],
+    ['drop', isIncoming, matchAnySubnet('src', insiders)],
+    ['allow', isIncoming, matchAnySubnet('src', nextHops)],
     ['drop', isIncoming, isClosed],
-    ['allow', isIncoming, matchAny('src', neighbours)],
+    ['allow', isIncoming, matchAnySubnet('src', neighbours)],
     ['drop', isIncoming, `(${barred('src')})`],
-    ['allow', 'ip', matchAny('dst', [...insiders, ...nextHops])],
+    ['allow', 'ip', matchAnySubnet('dst', [...insiders, ...nextHops])],
     ['drop', 'ip', isClosed],
-    ['allow', 'ip', matchAny('dst', neighbours)],
+    ['allow', 'ip', matchAnySubnet('dst', neighbours)],
     ['drop', 'ip', `(${barred('dst')})`],
   ] as const;
   return rules.flatMap(([action, where, what], index) =>
@@ -183,13 +183,13 @@ function renderBorder(
 
 /** Connects the routers directly, so that peered traffic is not translated and passes no gateway. */
 function renderPeering(network: Network, peer: Segment): RouterParts {
-  const other = logicalName(peer.network.metadata);
+  const other = ovnRowNamePrefix(peer.network.metadata);
   const name = portNameOf(network, other);
   const port = row('Logical_Router_Port', other, {
     name,
     mac: routerHwaddr(network),
     networks: gatewaysOf(network).map((one) => `${hostOfCidr(one)}/${familyOf(one) === 'ip4' ? 32 : 128}`),
-    peer: portNameOf(peer.network, logicalName(network.metadata)),
+    peer: portNameOf(peer.network, ovnRowNamePrefix(network.metadata)),
   });
   const shared = gatewaysOf(peer.network)
     .map(hostOfCidr)
@@ -211,5 +211,5 @@ function renderRoute(subnet: string, nextHops: readonly string[], port: string):
 }
 
 function portNameOf({ metadata }: Network, side: string): string {
-  return `${logicalName(metadata)}-${side}`;
+  return `${ovnRowNamePrefix(metadata)}-${side}`;
 }

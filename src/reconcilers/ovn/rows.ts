@@ -22,8 +22,8 @@ export const tables = [
 
 export type Table = (typeof tables)[number];
 export type Atom = Row | boolean | number | string;
-export type Pairs = ReadonlyMap<string, string>;
-export type Value = Atom | Pairs | readonly Atom[];
+export type OvsdbMap = ReadonlyMap<string, string>;
+export type Value = Atom | OvsdbMap | readonly Atom[];
 
 /** A desired row, with the rows that it refers to. Unlisted columns are left unchanged. */
 export interface Row {
@@ -38,7 +38,7 @@ export function row(table: Table, key: string, columns: Row['columns']): Row {
 }
 
 /** Builds an OVSDB map, omitting undefined values. */
-export function pairs(entries: Readonly<Record<string, number | string | undefined>>): Pairs {
+export function buildOvsdbMap(entries: Readonly<Record<string, number | string | undefined>>): OvsdbMap {
   return new Map(
     Object.entries(entries).flatMap(([key, value]) =>
       value === undefined ? [] : [[key, `${value}`] as const],
@@ -46,7 +46,7 @@ export function pairs(entries: Readonly<Record<string, number | string | undefin
   );
 }
 
-export function present<T>(...values: readonly (T | false | undefined)[]): readonly T[] {
+export function omitAbsentValues<T>(...values: readonly (T | false | undefined)[]): readonly T[] {
   return values.filter((value): value is T => value !== undefined && value !== false);
 }
 
@@ -58,7 +58,7 @@ export function familyOf(address: string): Family {
 }
 
 /** Returns a match expression for any of the subnets, of either family, or undefined if there are none. */
-export function matchAny(side: 'dst' | 'src', subnets: readonly string[]): string | undefined {
+export function matchAnySubnet(side: 'dst' | 'src', subnets: readonly string[]): string | undefined {
   const parts = [...Map.groupBy(subnets, familyOf)].map(
     ([family, some]) => `${family}.${side} == {${some.join(', ')}}`,
   );

@@ -4,7 +4,7 @@ import { deriveIpv6, linkLocalAddress } from '../../base/net/eui64.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { reverseNameOf } from '../../base/net/reverse-name.ts';
 import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
-import { familyOf, pairs, present, row, type Row } from './rows.ts';
+import { familyOf, buildOvsdbMap, omitAbsentValues, row, type Row } from './rows.ts';
 import { routerHwaddr } from './uplinks.ts';
 
 /** Returns the switch ports by NIC ID. */
@@ -22,16 +22,16 @@ function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['c
   const { dhcpStateful } = networkSettings(network).ipv6;
   // Without stateful DHCPv6, a NIC configures a SLAAC address in addition to any that is reserved for it.
   const own = [
-    ...new Set([...addresses, ...present(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
+    ...new Set([...addresses, ...omitAbsentValues(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
   ];
   // Port security with only a MAC address would let the NIC send from any IP address.
   const bound = own.length === 0 ? [linkLocalAddress(hwaddr)] : own;
   return row('Logical_Switch_Port', id, {
     name: logicalPortName(network.metadata, id),
-    addresses: present([hwaddr, ...own].join(' '), isUnfiltered && 'unknown'),
-    port_security: present(!isUnfiltered && [hwaddr, ...bound, ...routes].join(' ')),
+    addresses: omitAbsentValues([hwaddr, ...own].join(' '), isUnfiltered && 'unknown'),
+    port_security: omitAbsentValues(!isUnfiltered && [hwaddr, ...bound, ...routes].join(' ')),
     // No chassis is named `nowhere`. Without the option, any chassis could claim the port.
-    options: pairs({ 'requested-chassis': chassis.join() || 'nowhere' }),
+    options: buildOvsdbMap({ 'requested-chassis': chassis.join() || 'nowhere' }),
     ...dhcp,
   });
 }
@@ -42,17 +42,17 @@ function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] 
   const { bridge, ipv4, ipv6, dns } = networkSettings(network);
   const { ipv4Address, ipv6Address } = network.status ?? {};
   const domain = dns.mode === 'none' ? undefined : `${namespace}.${dns.domain}`;
-  const search = present(domain, ...dns.search);
+  const search = omitAbsentValues(domain, ...dns.search);
   const quote = (text: string | undefined): string | undefined =>
     text === undefined || text === '' ? undefined : `"${text}"`;
   const servers = (family: string): string | undefined => {
     const found = nameserversOf(logical).filter((one) => familyOf(one) === family);
     return found.length === 0 ? undefined : `{${found.join(', ')}}`;
   };
-  const build = (gateway: string, options: Parameters<typeof pairs>[0]): Row =>
+  const build = (gateway: string, options: Parameters<typeof buildOvsdbMap>[0]): Row =>
     row('DHCP_Options', `${namespace} ${familyOf(gateway)}`, {
       cidr: canonicalSubnet(gateway),
-      options: pairs(options),
+      options: buildOvsdbMap(options),
     });
   const hwaddr = routerHwaddr(network);
   return {
@@ -82,7 +82,7 @@ function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] 
 }
 
 /** Returns the DNS records of the network's instances and of its peers' instances. */
-export function renderNames(logical: LogicalNetwork): readonly Row[] {
+export function renderDnsRecords(logical: LogicalNetwork): readonly Row[] {
   const records = new Map<string, string>();
   for (const { network, ports } of [logical, ...logical.peers] satisfies Segment[]) {
     const { domain, mode } = networkSettings(network).dns;
@@ -90,7 +90,7 @@ export function renderNames(logical: LogicalNetwork): readonly Row[] {
       const qualify = (name: string): string => `${name}.${namespace}.${domain}`;
       const told = logical.way === undefined ? withBothFamilies(addresses) : addresses;
       for (const name of told.length === 0 ? [] : new Set([instance, ...dnsAliases].map(qualify)))
-        records.set(name, present(records.get(name), ...told).join(' '));
+        records.set(name, omitAbsentValues(records.get(name), ...told).join(' '));
       for (const address of addresses) records.set(reverseNameOf(address), qualify(instance));
     }
   }

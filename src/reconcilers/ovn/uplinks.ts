@@ -2,13 +2,13 @@ import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import { memberSettings, networkSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
-import { isJoinedBridge } from '../../api/network/network.ts';
+import { isOverlayBridge } from '../../api/network/network.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { deriveIpv6 } from '../../base/net/eui64.ts';
-import { isInRanges, lendableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
+import { isInRanges, allocatableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
-import { hashOf, present } from './rows.ts';
+import { hashOf, omitAbsentValues } from './rows.ts';
 
 /** A network's route to its uplink. */
 export interface UplinkRoute {
@@ -21,7 +21,7 @@ export interface UplinkRoute {
   readonly gateways: readonly { readonly member: string; readonly chassis: string }[];
 }
 
-export type WayVerdict = UplinkRoute | { readonly problem: string };
+export type UplinkRouteResult = UplinkRoute | { readonly problem: string };
 
 // The number of gateways is limited because each chassis monitors every gateway of its networks.
 const maxGateways = 5;
@@ -36,12 +36,12 @@ export function planUplinkRoutes(
   networks: readonly Network[],
   members: readonly Member[],
   reserved: Iterable<string> = [],
-): ReadonlyMap<string, WayVerdict> {
+): ReadonlyMap<string, UplinkRouteResult> {
   const byName = new Map(networks.map((network) => [network.metadata.name, network]));
   const rankOf = ({ metadata, spec, status }: Network): string =>
     `${status?.ovn?.uplink === spec.ovn?.uplink && status?.ovn?.ipv4Address !== undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   const taken = new Set(reserved);
-  const ways = new Map<string, WayVerdict>();
+  const ways = new Map<string, UplinkRouteResult>();
   for (const network of networks.filter(isOvn).toSorted((a, b) => compareText(rankOf(a), rankOf(b)))) {
     const name = network.spec.ovn?.uplink;
     if (name === undefined) continue;
@@ -65,7 +65,7 @@ export function describeUplinkRoute({ uplink, legs, gateways }: UplinkRoute): Ne
 function findUplinkProblem(uplink: Network): string | undefined {
   // A bridge that spans members cannot be an uplink: its gateway has a different MAC address on each member, which an OVN
   // router would not learn after a failover.
-  if (isJoinedBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
+  if (isOverlayBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
   return uplink.spec.uplink === undefined
     ? 'has no spec.uplink, which defines the addresses for routers'
     : undefined;
@@ -89,10 +89,10 @@ function planUplinkRoute(
   const legs =
     ipv6 === undefined || ipv6Gateway === undefined ? [] : [{ own: `${ipv6}/64`, next: ipv6Gateway }];
   if (ipv4Gateway !== undefined && ovnRanges.length > 0 && networkSettings(network).ipv4.address !== 'none') {
-    const ranges = lendableRanges({ address: ipv4Gateway, dhcpRanges: ovnRanges });
+    const ranges = allocatableRanges({ address: ipv4Gateway, dhcpRanges: ovnRanges });
     const isFree = (address: string): boolean =>
       isInRanges(ranges, address) && address !== hostOfCidr(ipv4Gateway) && !taken.has(address);
-    const own = present(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
+    const own = omitAbsentValues(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
     if (own === undefined) return `has no free address of ${ipv4Gateway} in spec.uplink.ovnRanges`;
     taken.add(own);
     legs.unshift({ own: ipv4Gateway.replace(/^[^/]*/, own), next: ipv4Gateway });

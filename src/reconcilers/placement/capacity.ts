@@ -4,23 +4,23 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import {
   percentOfMemory,
   totalMemoryBytes,
-  bookingSettings,
-  excessOf,
+  overcommitSettings,
+  overcommitExcessOf,
 } from '../../api/placement/allocatable.ts';
 import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.ts';
-import { isOnOrBoundFor } from '../../api/placement/move.ts';
+import { isVolumeOnOrMovingTo } from '../../api/placement/move.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
-import type { PartsOf } from './fitness.ts';
+import type { GetPerMemberStatus } from './fitness.ts';
 import type { Filter } from './filter-hosts.ts';
 
 /** Compares reservations, never current usage, with a member's capacity, so that the result stays valid. */
 export function buildCapacityFilter(
   { cpus, memoryBytes, memoryPercent: share, pool, diskBytes }: Demand,
   settings: ClusterPlacement,
-  partsOf: PartsOf,
+  partsOf: GetPerMemberStatus,
   reservedByAllBytes?: number,
 ): Filter {
-  const { cpuPercent, memoryPercent, diskPercent } = bookingSettings(settings);
+  const { cpuPercent, memoryPercent, diskPercent } = overcommitSettings(settings);
   const lacksCpus = `lacks capacity for ${cpus} more ${cpus === 1 ? 'CPU' : 'CPUs'}`;
   const lacksMemory = `does not have enough memory (needs ${share === undefined ? formatBytes(memoryBytes) : `${share}% of it`})`;
   const lacksDisk = `does not have enough space (needs ${formatBytes(diskBytes)}) in storage pool ${pool}`;
@@ -60,16 +60,16 @@ export function buildVolumeFilters(
   attachedVolumes: readonly AttachedVolume[],
   demand: Demand,
   settings: ClusterPlacement,
-  partsOf: PartsOf,
+  partsOf: GetPerMemberStatus,
 ): readonly Filter[] {
-  const { diskPercent } = bookingSettings(settings);
+  const { diskPercent } = overcommitSettings(settings);
   return attachedVolumes.map(({ volume, namesakes }) => ({ name, reserved }) => {
     const { pool, size } = volume.spec;
-    if (namesakes.some((other) => isOnOrBoundFor(other, name)))
+    if (namesakes.some((other) => isVolumeOnOrMovingTo(other, name)))
       return `has another volume ${nameInPool(volume)} in storage pool ${pool}`;
     if (size === undefined) return undefined;
     const wanted = attachedVolumes
-      .filter((one) => one.volume.spec.pool === pool && !isOnOrBoundFor(one.volume, name))
+      .filter((one) => one.volume.spec.pool === pool && !isVolumeOnOrMovingTo(one.volume, name))
       .reduce(
         (sum, one) => sum + readBytes(one.volume.spec.size),
         demand.pool === pool ? demand.diskBytes : 0,
@@ -82,5 +82,5 @@ export function buildVolumeFilters(
 }
 
 function exceeds(wanted: number, reserved: number, allocatable: number, percent: number): boolean {
-  return excessOf(reserved + wanted, allocatable, percent) > 0;
+  return overcommitExcessOf(reserved + wanted, allocatable, percent) > 0;
 }

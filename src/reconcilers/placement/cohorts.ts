@@ -3,7 +3,7 @@ import { defaultNamespace } from '../../api/names.ts';
 import { selects, type AffinityTerm, type Labels, type LabelSelector } from '../../api/label-selector.ts';
 
 /** The properties of an instance that other instances' rules can match. */
-export interface Traits {
+export interface AffinityTraits {
   readonly namespace: string;
   readonly labels: Labels;
   readonly group: string | undefined;
@@ -12,23 +12,23 @@ export interface Traits {
 }
 
 /** Instances with equal traits, which are matched against a selector only once. */
-export interface Cohort extends Traits {
+export interface InstanceEquivalenceClass extends AffinityTraits {
   /** The number of instances, by member. */
   readonly counts: Map<string, number>;
 }
 
-export function traitsOf({ metadata, spec: { placement = {} } }: Instance): Traits {
+export function affinityTraitsOf({ metadata, spec: { placement = {} } }: Instance): AffinityTraits {
   const { namespace = defaultNamespace, labels = {} } = metadata;
   const repels = placement.antiAffinity?.filter(({ weight }) => weight === undefined) ?? [];
   return { namespace, labels, group: placement.placementGroup, repels };
 }
 
 /** Counts instances by traits and member. Every query is limited to one namespace. */
-export class Cohorts {
-  readonly #byTraits = new Map<string, Cohort>();
-  readonly #index = new Map<string, Set<Cohort>>();
+export class InstanceCountsByTraits {
+  readonly #byTraits = new Map<string, InstanceEquivalenceClass>();
+  readonly #index = new Map<string, Set<InstanceEquivalenceClass>>();
 
-  count(traits: Traits, member: string, change: -1 | 1): void {
+  count(traits: AffinityTraits, member: string, change: -1 | 1): void {
     const id = JSON.stringify(traits);
     const cohort = this.#byTraits.get(id) ?? this.#open(id, traits);
     const count = (cohort.counts.get(member) ?? 0) + change;
@@ -37,33 +37,33 @@ export class Cohorts {
     if (cohort.counts.size === 0) this.#close(id, cohort);
   }
 
-  inGroup(namespace: string, group: string): readonly Cohort[] {
+  inGroup(namespace: string, group: string): readonly InstanceEquivalenceClass[] {
     return this.#find(`${namespace} group ${group}`);
   }
 
-  repelling(namespace: string): readonly Cohort[] {
+  repelling(namespace: string): readonly InstanceEquivalenceClass[] {
     return this.#find(`${namespace} repels`);
   }
 
-  selectedBy(namespace: string, selector: LabelSelector): readonly Cohort[] {
+  selectedBy(namespace: string, selector: LabelSelector): readonly InstanceEquivalenceClass[] {
     const [first] = Object.entries(selector.matchLabels ?? {});
     const likely = this.#find(first === undefined ? namespace : `${namespace} label ${first.join('=')}`);
     return likely.filter(({ labels }) => selects(selector, labels));
   }
 
-  #find(entry: string): readonly Cohort[] {
+  #find(entry: string): readonly InstanceEquivalenceClass[] {
     return [...(this.#index.get(entry) ?? [])];
   }
 
-  #open(id: string, traits: Traits): Cohort {
-    const cohort: Cohort = { ...traits, counts: new Map() };
+  #open(id: string, traits: AffinityTraits): InstanceEquivalenceClass {
+    const cohort: InstanceEquivalenceClass = { ...traits, counts: new Map() };
     this.#byTraits.set(id, cohort);
     for (const entry of listEntries(traits))
-      this.#index.set(entry, (this.#index.get(entry) ?? new Set<Cohort>()).add(cohort));
+      this.#index.set(entry, (this.#index.get(entry) ?? new Set<InstanceEquivalenceClass>()).add(cohort));
     return cohort;
   }
 
-  #close(id: string, cohort: Cohort): void {
+  #close(id: string, cohort: InstanceEquivalenceClass): void {
     this.#byTraits.delete(id);
     for (const entry of listEntries(cohort)) {
       const others = this.#index.get(entry);
@@ -73,7 +73,7 @@ export class Cohorts {
   }
 }
 
-function listEntries({ namespace, labels, group, repels }: Traits): readonly string[] {
+function listEntries({ namespace, labels, group, repels }: AffinityTraits): readonly string[] {
   return [
     namespace,
     ...Object.entries(labels).map((label) => `${namespace} label ${label.join('=')}`),

@@ -16,7 +16,7 @@ export interface Rules {
 }
 
 /** Members that were rejected for the same reason. */
-export interface Verdict {
+export interface RejectedMemberGroup {
   readonly reason: string;
   /** Whether the members passed all filters, and only lost on a preference. */
   readonly suitable: boolean;
@@ -27,7 +27,7 @@ export interface Verdict {
 
 export interface FilteredHosts {
   readonly hosts: readonly Host[];
-  readonly verdicts: readonly Verdict[];
+  readonly verdicts: readonly RejectedMemberGroup[];
 }
 
 // The number of names is limited because verdicts are stored in the instance's status.
@@ -38,7 +38,7 @@ export function applyFilter(sifted: FilteredHosts, filter: Filter): FilteredHost
   // Most filters reject no member, and then need no new list.
   const first = sifted.hosts.findIndex((host) => filter(host) !== undefined);
   if (first < 0) return sifted;
-  const verdicts = new Map<string, Verdict>();
+  const verdicts = new Map<string, RejectedMemberGroup>();
   const hosts = sifted.hosts.filter((host, index) => {
     const found = index < first ? undefined : filter(host);
     if (found === undefined) return true;
@@ -76,7 +76,7 @@ export function buildNoWorseFilter(present: Host, scores: readonly Score[]): Fil
   };
 }
 
-function add(verdict: Verdict, { name }: Host): void {
+function add(verdict: RejectedMemberGroup, { name }: Host): void {
   if (verdict.count < maxNames) verdict.members.push(name);
   verdict.count += 1;
 }

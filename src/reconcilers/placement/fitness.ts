@@ -2,12 +2,12 @@ import { canRun } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { grantsGpu, grantsUsb, type HostAccess } from '../../api/instance/host-access.ts';
-import { matchesHardware, type HardwareMarks } from '../../api/instance/matches-hardware.ts';
-import { unavailability } from '../member/availability.ts';
-import { isInGroups } from '../../api/access/restriction.ts';
+import { matchesHardware, type HardwareIdentifiers } from '../../api/instance/matches-hardware.ts';
+import { findUnschedulableReason } from '../member/availability.ts';
+import { isMemberInGroups } from '../../api/access/restriction.ts';
 
 /** What an instance requires of a member, regardless of other instances. Plain data, so equal needs share a result. */
-export interface Need {
+export interface MemberRequirements {
   /** The member was named explicitly, so its scheduling mode and groups are ignored. */
   readonly isNamed: boolean;
   readonly clusterGroup: string | undefined;
@@ -19,7 +19,7 @@ export interface Need {
   readonly pools: readonly string[];
   readonly networks: readonly string[];
   /** The instance's required devices, and the member hardware that the cluster grants it. */
-  readonly hardware: readonly (HardwareMarks & { readonly name: string; readonly type: string })[];
+  readonly hardware: readonly (HardwareIdentifiers & { readonly name: string; readonly type: string })[];
   readonly grants: Pick<HostAccess, 'gpus' | 'usb'>;
   /** The volumes that cannot follow the instance. A volume without a member has not been placed yet. */
   readonly volumes: readonly {
@@ -30,15 +30,15 @@ export interface Need {
 }
 
 /** Returns the created parts of a pool or network, by member. */
-export type PartsOf = (
+export type GetPerMemberStatus = (
   kind: 'network' | 'pool',
   name: string,
 ) => ReadonlyMap<string, { readonly totalBytes?: number | undefined }>;
 
 /** Returns why the member cannot run an instance with these needs, or undefined. The text completes "member a …". */
-export function unfitness(member: Member, need: Need, partsOf: PartsOf): string | undefined {
+export function findUnmetRequirement(member: Member, need: MemberRequirements, partsOf: GetPerMemberStatus): string | undefined {
   return (
-    unavailability(member) ??
+    findUnschedulableReason(member) ??
     restrictionTrouble(member, need) ??
     schedulingTrouble(member, need) ??
     architectureTrouble(member, need) ??
@@ -48,15 +48,15 @@ export function unfitness(member: Member, need: Need, partsOf: PartsOf): string 
   );
 }
 
-function restrictionTrouble(member: Member, { allowedGroups }: Need): string | undefined {
-  return isInGroups(member, allowedGroups)
+function restrictionTrouble(member: Member, { allowedGroups }: MemberRequirements): string | undefined {
+  return isMemberInGroups(member, allowedGroups)
     ? undefined
     : "is not in any of the clusterGroups that the namespace's Restriction allows";
 }
 
 function schedulingTrouble(
   { spec }: Member,
-  { isNamed, clusterGroup, allowedGroups }: Need,
+  { isNamed, clusterGroup, allowedGroups }: MemberRequirements,
 ): string | undefined {
   if (isNamed) return undefined;
   const { scheduling, groups } = memberSettings(spec);
@@ -68,14 +68,14 @@ function schedulingTrouble(
     : undefined;
 }
 
-function architectureTrouble({ status }: Member, { architectures }: Need): string | undefined {
+function architectureTrouble({ status }: Member, { architectures }: MemberRequirements): string | undefined {
   const host = status?.architecture;
   return host === undefined || architectures.every((wanted) => canRun(host, wanted))
     ? undefined
     : `has architecture ${host}`;
 }
 
-function machineTrouble({ status }: Member, { isMachine }: Need): string | undefined {
+function machineTrouble({ status }: Member, { isMachine }: MemberRequirements): string | undefined {
   return isMachine === true && status?.virtualMachines === undefined
     ? 'does not support virtual machines (they need x86_64, qemu-system-x86, qemu-utils, ovmf and genisoimage)'
     : undefined;
@@ -83,8 +83,8 @@ function machineTrouble({ status }: Member, { isMachine }: Need): string | undef
 
 function deviceTrouble(
   { metadata }: Member,
-  { pools, volumes, networks }: Need,
-  partsOf: PartsOf,
+  { pools, volumes, networks }: MemberRequirements,
+  partsOf: GetPerMemberStatus,
 ): string | undefined {
   const pool = pools.find((name) => !partsOf('pool', name).has(metadata.name));
   if (pool !== undefined) return `has not created storage pool ${pool}`;
@@ -94,13 +94,13 @@ function deviceTrouble(
   return network === undefined ? undefined : `has not created network ${network}`;
 }
 
-function describeMissing({ name, member, sharedWith }: Need['volumes'][number]): string {
+function describeMissing({ name, member, sharedWith }: MemberRequirements['volumes'][number]): string {
   if (member === undefined) return `does not have volume ${name} yet`;
   const why = sharedWith === undefined ? '' : ` and stays there because ${sharedWith} uses it too`;
   return `does not have volume ${name}, which is on ${member}${why}`;
 }
 
-function hardwareTrouble({ status }: Member, { hardware, grants }: Need): string | undefined {
+function hardwareTrouble({ status }: Member, { hardware, grants }: MemberRequirements): string | undefined {
   const granted = (status?.hardware ?? []).filter((one) =>
     one.type === 'gpu' ? grantsGpu(grants, one.pci) : grantsUsb(grants, one),
   );

@@ -1,7 +1,7 @@
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { hostnameLabel, zoneLabel } from '../../api/label-selector.ts';
-import type { Host, Ledger } from './ledger.ts';
+import type { Host, ReservationLedger } from './ledger.ts';
 import type { Rules, Score } from './filter-hosts.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { Rules, Score } from './filter-hosts.ts';
  */
 export function buildGroupRules(
   { metadata, spec }: PlacementGroup,
-  ledger: Ledger,
+  ledger: ReservationLedger,
   abandoned: string | undefined,
 ): Rules {
   const { name, namespace = defaultNamespace } = metadata;

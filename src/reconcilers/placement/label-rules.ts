@@ -1,7 +1,7 @@
 import type { Instance, InstancePlacement } from '../../api/generated/instance.ts';
-import { traitsOf, type Traits } from './cohorts.ts';
+import { affinityTraitsOf, type AffinityTraits } from './cohorts.ts';
 import { labelOf, selects, type AffinityTerm } from '../../api/label-selector.ts';
-import type { Host, Ledger } from './ledger.ts';
+import type { Host, ReservationLedger } from './ledger.ts';
 import type { Filter, Rules, Score } from './filter-hosts.ts';
 
 /** A term without a weight is required. */
@@ -12,7 +12,7 @@ interface Term {
 }
 
 interface Scene {
-  readonly ledger: Ledger;
+  readonly ledger: ReservationLedger;
   /** The members that could run the instance if they had no other instances. */
   readonly fit: readonly Host[];
   /** A member whose instances are all leaving, so that they do not count for affinity. */
@@ -29,7 +29,7 @@ export function buildLabelRules(instance: Instance, scene: Scene): Rules {
     antiAffinity = [],
     topologySpreadConstraints = [],
   } = instance.spec.placement ?? {};
-  const own = traitsOf(instance);
+  const own = affinityTraitsOf(instance);
   const toMembers = memberAffinity.map(({ labelSelector, weight }, index): Term => ({
     weight,
     holds: ({ labels }) => selects(labelSelector, labels),
@@ -73,7 +73,7 @@ function toScore(terms: readonly Term[]): Score {
 function attract(
   { labelSelector, topologyKey, weight }: AffinityTerm,
   index: number,
-  own: Traits,
+  own: AffinityTraits,
   { ledger, abandoned }: Scene,
 ): Term {
   const counts = ledger.countBy(
@@ -93,8 +93,8 @@ function attract(
 function repel(
   { labelSelector, topologyKey, weight }: AffinityTerm,
   index: number,
-  own: Traits,
-  ledger: Ledger,
+  own: AffinityTraits,
+  ledger: ReservationLedger,
 ): Term {
   const counts = ledger.countBy(topologyKey, ledger.cohorts.selectedBy(own.namespace, labelSelector));
   return {
@@ -105,7 +105,7 @@ function repel(
 }
 
 /** Returns the anti-affinity of existing instances against this one, as one term for each topology key. */
-function listRepelling({ namespace, labels }: Traits, ledger: Ledger): readonly Term[] {
+function listRepelling({ namespace, labels }: AffinityTraits, ledger: ReservationLedger): readonly Term[] {
   const found = ledger.cohorts
     .repelling(namespace)
     .flatMap(({ repels, counts }) =>
@@ -125,8 +125,8 @@ function listRepelling({ namespace, labels }: Traits, ledger: Ledger): readonly 
 
 function spread(
   { labelSelector, topologyKey, maxSkew, whenUnsatisfiable }: Spread,
-  own: Traits,
-  ledger: Ledger,
+  own: AffinityTraits,
+  ledger: ReservationLedger,
   eligible: readonly Host[],
 ): Rules {
   const counts = ledger.countBy(topologyKey, ledger.cohorts.selectedBy(own.namespace, labelSelector));

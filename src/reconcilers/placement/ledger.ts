@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { mayHideStrays } from '../../api/healing/strays.ts';
+import { mayHaveUnreportedStrays } from '../../api/healing/strays.ts';
 import { crc32 } from 'node:zlib';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { allocatableOf } from '../../api/placement/allocatable.ts';
@@ -7,10 +7,10 @@ import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import { toMebibytes } from '../../api/placement/demand.ts';
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
-import { listClaimed, Reservations, type Claim, type Reserved } from '../../api/placement/reservations.ts';
+import { listReservationMembers, Reservations, type Reservation, type ReservedResources } from '../../api/placement/reservations.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { Cohorts, type Traits } from './cohorts.ts';
+import { InstanceCountsByTraits, type AffinityTraits } from './cohorts.ts';
 import { hostnameLabel, labelOf, zoneLabel, type Labels } from '../../api/label-selector.ts';
 
 /** A member, with precomputed facts for the rules. */
@@ -24,7 +24,7 @@ export interface Host extends Readonly<Load> {
   /** The CPUs available to instances, or 0 until the member reports them. */
   readonly cpus: number;
   readonly memoryBytes: number;
-  readonly reserved: Readonly<Reserved>;
+  readonly reserved: Readonly<ReservedResources>;
 }
 
 /**
@@ -43,8 +43,8 @@ interface Residents {
   readonly keys: Set<string>;
 }
 
-export interface CapacityReservation extends Claim {
-  readonly traits: Traits;
+export interface CapacityReservation extends Reservation {
+  readonly traits: AffinityTraits;
 }
 
 interface Supposition {
@@ -52,12 +52,12 @@ interface Supposition {
   readonly without: string;
   /** Where instances are moving, by their keys. */
   readonly targets: ReadonlyMap<string, string>;
-  readonly volumes: readonly Claim[];
+  readonly volumes: readonly Reservation[];
 }
 
 /** Tracks the reservations on each member incrementally, so that no decision has to iterate over all instances. */
-export class Ledger {
-  readonly cohorts = new Cohorts();
+export class ReservationLedger {
+  readonly cohorts = new InstanceCountsByTraits();
   /** Volumes' reservations are added here directly, and those of instances through `book`. */
   readonly reservations = new Reservations();
   readonly #hosts = new Map<string, Host & Load>();
@@ -104,7 +104,7 @@ export class Ledger {
   /** Returns the members that may have strays which they have not reported yet. */
   listUnreported(): readonly string[] {
     return (this.#unreported ??= this.hosts
-      .filter(({ member }) => mayHideStrays(member))
+      .filter(({ member }) => mayHaveUnreportedStrays(member))
       .map(({ name }) => name));
   }
 
@@ -157,7 +157,7 @@ export class Ledger {
   }
 
   /** Runs `ask`, which may give instances to other members one after another, and then restores the ledger. */
-  reassigning<T>(ask: (reassign: (key: string, member: string, volumes: readonly Claim[]) => void) => T): T {
+  reassigning<T>(ask: (reassign: (key: string, member: string, volumes: readonly Reservation[]) => void) => T): T {
     using undo = new DisposableStack();
     return ask((key, member, volumes) => {
       const real = this.#bookings.get(key);
@@ -172,7 +172,7 @@ export class Ledger {
 
   #count(key: string, booking: CapacityReservation, change: -1 | 1): void {
     this.reservations.count(booking, change);
-    for (const name of listClaimed(booking)) {
+    for (const name of listReservationMembers(booking)) {
       const residents = this.#residents.get(name) ?? { count: 0, keys: new Set() };
       this.#residents.set(name, residents);
       residents.count += change;
@@ -192,7 +192,7 @@ export class Ledger {
 
 function toHost(
   member: Member,
-  reserved: Reserved,
+  reserved: ReservedResources,
   { instanceCount, reservedMebibytes }: Omit<Load, 'mebibytes'>,
 ): Host {
   const { metadata, spec, status = {} } = member;

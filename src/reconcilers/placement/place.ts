@@ -3,20 +3,20 @@ import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../api/generated/member.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
-import { locateCopy } from '../../api/healing/standby.ts';
+import { locateStandbyCopy } from '../../api/healing/standby.ts';
 import type { Demand } from '../../api/placement/demand.ts';
 import type { PlacementReason } from '../../api/placement/placement-program.ts';
-import type { Claim } from '../../api/placement/reservations.ts';
+import type { Reservation } from '../../api/placement/reservations.ts';
 import { keyOf, formatKey } from '../../api/resource.ts';
 import { findPoolChange } from '../instance/pool-change.ts';
 import { isOnline } from '../member/availability.ts';
 import { buildVolumeFilters, buildCapacityFilter, type AttachedVolume } from './capacity.ts';
 import { describePlacement } from './describe-placement.ts';
-import { unfitness, type Need, type PartsOf } from './fitness.ts';
+import { findUnmetRequirement, type MemberRequirements, type GetPerMemberStatus } from './fitness.ts';
 import { buildGroupRules } from './group-rules.ts';
 import { buildLabelRules } from './label-rules.ts';
-import type { Ledger } from './ledger.ts';
-import type { Program } from './program-rules.ts';
+import type { ReservationLedger } from './ledger.ts';
+import type { PlacementExpressions } from './program-rules.ts';
 import {
   applyFilter,
   applyScore,
@@ -25,7 +25,7 @@ import {
   type Rules,
   type Score,
   type FilteredHosts,
-  type Verdict,
+  type RejectedMemberGroup,
 } from './filter-hosts.ts';
 
 export interface PlacementRequest {
@@ -41,28 +41,28 @@ export interface PlacementRequest {
   readonly planned?: ReadonlyMap<string, string>;
 }
 
-export type Place = (
+export type PlacementResult = (
   { readonly kind: 'found'; readonly member: string } | { readonly kind: 'none'; readonly reason: string }
-) & { readonly message: string; readonly passedOver?: readonly Verdict[] };
+) & { readonly message: string; readonly passedOver?: readonly RejectedMemberGroup[] };
 
 /** Returns where an instance could go. It has no side effects, and the same input gives the same result. */
-export type FindPlace = (instance: Instance, desired: PlacementRequest) => Place;
+export type FindPlacement = (instance: Instance, desired: PlacementRequest) => PlacementResult;
 
 /** The facts about the cluster and one instance that placement uses. */
 export interface PlacementInput {
-  readonly ledger: Ledger;
+  readonly ledger: ReservationLedger;
   readonly settings: ClusterPlacement;
-  readonly program: Program;
-  readonly partsOf: PartsOf;
+  readonly program: PlacementExpressions;
+  readonly partsOf: GetPerMemberStatus;
   /** Filters all members by `unfitness`. */
-  readonly findFit: (need: Need) => FilteredHosts;
-  readonly need: Need;
+  readonly findFit: (need: MemberRequirements) => FilteredHosts;
+  readonly need: MemberRequirements;
   readonly demand: Demand;
   /** Whether its root disk's pool is shared by all members. */
   readonly isPoolShared: boolean;
   readonly attachedVolumes: readonly AttachedVolume[];
   /** The volumes that other planned moves bring to their targets. */
-  readonly plannedVolumes: readonly Claim[];
+  readonly plannedVolumes: readonly Reservation[];
   readonly group: PlacementGroup | undefined;
 }
 
@@ -78,7 +78,7 @@ const acceleration: Score = {
 
 const remedy = 'see "muster stray list"';
 
-export function place(instance: Instance, desired: PlacementRequest, situation: PlacementInput): Place {
+export function placeInstance(instance: Instance, desired: PlacementRequest, situation: PlacementInput): PlacementResult {
   const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
     desired.reason === 'new' || desired.reason === 'healing'
@@ -116,13 +116,13 @@ function checkNamed(
   desired: PlacementRequest,
   member: string,
   situation: PlacementInput,
-): Place {
+): PlacementResult {
   const { ledger, need, partsOf } = situation;
   const host = ledger.getHost(member);
   if (host === undefined)
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
-    unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
+    findUnmetRequirement(host.member, { ...need, isNamed: true }, partsOf) ??
     listDiskFilters(instance, desired, situation)
       .map((filter) => filter(host))
       .find((found) => found !== undefined);
@@ -135,7 +135,7 @@ function checkNamed(
 }
 
 /** Applies all filters, then the scores in order: a later score only breaks the ties of the earlier ones. */
-function choose(instance: Instance, desired: PlacementRequest, situation: PlacementInput): Place {
+function choose(instance: Instance, desired: PlacementRequest, situation: PlacementInput): PlacementResult {
   const { ledger, need, demand, group } = situation;
   const groupName = instance.spec.placement?.placementGroup;
   if (groupName !== undefined && group === undefined) {
@@ -178,7 +178,7 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Placem
 
 /** Prefers the member to which only changes have to be sent. For a standby copy, that is the one that a move has just left. */
 function preferCopy({ status }: Instance, { reason, hasCopies }: PlacementRequest): readonly Score[] {
-  const { member, copy } = locateCopy(status?.standby) ?? {};
+  const { member, copy } = locateStandbyCopy(status?.standby) ?? {};
   const former =
     hasCopies === true && status?.lastMove?.result === 'Moved' ? status.lastMove.from : undefined;
   const holder = reason === 'evacuation' ? copy && member : former;
@@ -188,7 +188,7 @@ function preferCopy({ status }: Instance, { reason, hasCopies }: PlacementReques
 }
 
 /** A rebalancing move is optional, so the target must not score worse than the current member on the owner's preferences. */
-function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: Ledger): readonly Filter[] {
+function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: ReservationLedger): readonly Filter[] {
   const present = ledger.getHost(status?.member ?? '');
   const scores = rules.flatMap((rule) => rule.scores);
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];

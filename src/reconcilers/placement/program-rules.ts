@@ -11,17 +11,17 @@ import type {
 import type { Host } from './ledger.ts';
 import type { Filter, Rules, Score } from './filter-hosts.ts';
 
-export type Program = (instance: Instance, demand: Demand, reason: PlacementReason) => Rules;
+export type PlacementExpressions = (instance: Instance, demand: Demand, reason: PlacementReason) => Rules;
 
 const longestProblem = 200;
 
 /**
  * Compiles the administrator's expressions. An error in a filter excludes the member, and an error in a score ranks it last.
  */
-export function compileProgram(
+export function compilePlacementExpressions(
   { filters = [], scores = [] }: ClusterPlacement,
   compile: CompileExpression,
-): Program {
+): PlacementExpressions {
   const checks = filters.map(({ name, expression }) => ({ name, run: compile(expression, 'filter') }));
   const ratings = scores.map(({ name, expression }) => ({ name, run: compile(expression, 'score') }));
   return ({ metadata, spec }, { cpus, memoryBytes }, reason) => {

@@ -6,7 +6,7 @@ import { compareText } from '../../base/compare-text.ts';
  * Orders the instances that wait for capacity, oldest first. Priority only reorders instances within a namespace, so that a
  * tenant cannot get ahead of another with a number that it chooses itself.
  */
-export function orderWaiting(waiting: readonly Instance[]): readonly Instance[] {
+export function sortPendingInstances(waiting: readonly Instance[]): readonly Instance[] {
   const byAge = waiting.toSorted((a, b) =>
     compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''),
   );

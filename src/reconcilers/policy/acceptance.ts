@@ -9,19 +9,19 @@ import {
   acceptedCondition,
   clusterAddressReason,
   hasDuplicatePort,
-  isGranted,
+  isListenAddressGranted,
   listForwardedPorts,
   overlap,
   type ForwardedPorts,
 } from '../../api/policy/forwards.ts';
-import { hasPolicies } from '../../api/policy/compile-policy.ts';
+import { supportsAclsAndForwards } from '../../api/policy/compile-policy.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 
-export interface AcceptanceDeps {
+export interface AcceptForwardDeps {
   readonly listNetworks: () => readonly Network[];
   /** Returns the forwards of all namespaces that have the same listen address, including this one. */
   readonly listWithSameAddress: (forward: NetworkForward) => readonly NetworkForward[];
@@ -31,23 +31,23 @@ export interface AcceptanceDeps {
 }
 
 /** Grants a forward its listen address. An accepted forward keeps it; of two new ones, the older wins. */
-export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
+export const acceptForwardStep: Step<Draft<NetworkForward>, AcceptForwardDeps> = {
   condition: acceptedCondition,
   run(draft, deps) {
-    const refusal = findRefusal(draft, deps) ?? findConflict(draft, deps);
+    const refusal = findForwardRejection(draft, deps) ?? findConflict(draft, deps);
     if (refusal !== undefined) draft.status.targets = undefined;
     const isClusters = findApiPort(draft, deps) !== undefined;
     return refusal ?? (isClusters ? { kind: 'settled', reason: clusterAddressReason } : settled);
   },
 };
 
-export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+export function findForwardRejection(forward: NetworkForward, deps: AcceptForwardDeps): Outcome | undefined {
   const { namespace = defaultNamespace } = forward.metadata;
   const { healthCheck, listenAddress, network: name } = forward.spec;
   const network = deps.listNetworks().find(({ metadata }) => metadata.name === name);
   if (network === undefined) return refuse('NetworkNotFound', `network "${name}" does not exist`);
   const { type } = network.spec;
-  if (!hasPolicies(network))
+  if (!supportsAclsAndForwards(network))
     return refuse('NotServed', `a network of type ${type} does not support forwards`);
   if (type !== 'ovn' && healthCheck !== undefined)
     return refuse(
@@ -56,7 +56,7 @@ export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outc
     );
   if (!admitsNamespace(network, namespace))
     return refuse('NotAllowed', describeNotAdmitted(network, namespace));
-  if (!isGranted(forward, network)) {
+  if (!isListenAddressGranted(forward, network)) {
     const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
     return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);
   }
@@ -65,7 +65,7 @@ export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outc
   return holder === undefined ? undefined : refuse('AddressTaken', `${listenAddress} ${holder}`);
 }
 
-function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps): string | undefined {
+function findHolder(forward: NetworkForward, own: Network, deps: AcceptForwardDeps): string | undefined {
   const { listenAddress } = forward.spec;
   const hasIt = (subnet: string | undefined): boolean =>
     subnet !== undefined && containsSubnet(subnet, listenAddress);
@@ -100,12 +100,12 @@ function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps)
     : `is the cluster's own address: it must be granted individually, and the forward must list ports other than ${kept.map(({ first, protocol }) => `${first}/${protocol}`).join(', ')}`;
 }
 
-function findApiPort({ spec }: NetworkForward, deps: AcceptanceDeps): number | undefined {
+function findApiPort({ spec }: NetworkForward, deps: AcceptForwardDeps): number | undefined {
   return deps.listClusterAddresses().find(({ address }) => containsSubnet(address, spec.listenAddress))?.port;
 }
 
 /** The ports that no forward may take, even if still unused. A forward on a tunnel port would get all its networks' packets. */
-function listClusterPorts(api: number, deps: AcceptanceDeps): readonly ForwardedPorts[] {
+function listClusterPorts(api: number, deps: AcceptForwardDeps): readonly ForwardedPorts[] {
   const tunnels = deps
     .listNetworks()
     .flatMap((network) =>
@@ -120,10 +120,10 @@ function listClusterPorts(api: number, deps: AcceptanceDeps): readonly Forwarded
   ];
 }
 
-function findConflict(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+function findConflict(forward: NetworkForward, deps: AcceptForwardDeps): Outcome | undefined {
   const rival = deps
     .listWithSameAddress(forward)
-    .find((other) => comesFirst(other, forward) && !canShare(other, forward) && !findRefusal(other, deps));
+    .find((other) => comesFirst(other, forward) && !canShare(other, forward) && !findForwardRejection(other, deps));
   if (rival === undefined) return undefined;
   const isOwn = rival.metadata.namespace === forward.metadata.namespace;
   const whose = isOwn

@@ -6,7 +6,7 @@ import { countMatches, maxMatches } from '../../api/policy/compile-policy.ts';
 import { listRules } from '../../api/policy/compile-tier.ts';
 import { findBadEntry } from '../../api/policy/peer-sets.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
 export interface AclDeps {
@@ -14,7 +14,7 @@ export interface AclDeps {
   readonly getAddressSet: (name: string) => NetworkAddressSet | undefined;
 }
 
-export interface GuardedDeps {
+export interface RequireNetworkAclsDeps {
   /** Whether the ACL exists that an entry of the Network's `spec.acls` names. */
   readonly hasAcl: (entry: string) => boolean;
 }
@@ -45,7 +45,7 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
       const meaning = 'it matches nothing in rules that allow, and everything in rules that deny';
       return blocked(
         'AddressSetNotFound',
-        `address set ${enumerate(missing)} is missing or not ready: ${meaning}`,
+        `address set ${formatTruncatedNames(missing)} is missing or not ready: ${meaning}`,
         true,
       );
     }
@@ -78,12 +78,12 @@ export const addressSetReady: Step<Draft<NetworkAddressSet>, unknown> = {
 };
 
 /** Keeps a network from being Ready while one of its ACLs is missing. */
-export const guarded: Step<Draft<Network>, GuardedDeps> = {
+export const requireNetworkAclsStep: Step<Draft<Network>, RequireNetworkAclsDeps> = {
   run({ spec: { acls = [] } }, { hasAcl }) {
     const missing = acls.filter((name) => !hasAcl(name));
     if (missing.length === 0) return settled;
     const where = missing.some((entry) => entry.includes('/')) ? '' : ` in namespace ${systemNamespace}`;
-    const message = `NetworkACL ${enumerate(missing)} does not exist${where}; until it does, all traffic is dropped`;
+    const message = `NetworkACL ${formatTruncatedNames(missing)} does not exist${where}; until it does, all traffic is dropped`;
     return blocked('NetworkACLNotFound', message, true);
   },
 };

@@ -25,7 +25,7 @@ export function planDraining(
   { listForwardingMembers, listInstances }: DrainingDeps,
 ): Draining {
   const targets = new Set(status.targets?.map(({ instance }) => instance));
-  const up = new Set(listInstances().flatMap((one) => (isUp(one) ? one.metadata.name : [])));
+  const up = new Set(listInstances().flatMap((one) => (mayHaveOpenConnections(one) ? one.metadata.name : [])));
   const isDraining = ({ instance }: { readonly instance: string }): boolean =>
     up.has(instance) && !targets.has(instance);
   const revision = (status.revision ?? 0) + 1;
@@ -37,6 +37,6 @@ export function planDraining(
 }
 
 /** Whether the instance may have open connections. */
-export function isUp({ status }: Instance): boolean {
+export function mayHaveOpenConnections({ status }: Instance): boolean {
   return status?.state === 'Running' || status?.state === 'Stopping';
 }

@@ -6,7 +6,7 @@ import { findTargetAddress } from '../../api/policy/forwards.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 import { planDraining, type DrainingDeps } from './plan-draining.ts';
 
@@ -18,7 +18,7 @@ export interface TargetsDeps extends DrainingDeps {
 const maxTargets = 100;
 
 /** Reports the instances that are a forward's current targets. */
-export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
+export const forwardTargetsStep: Step<Draft<NetworkForward>, TargetsDeps> = {
   condition: readyCondition,
   run(draft, deps) {
     const { addressesOf, listInstances } = deps;
@@ -36,7 +36,7 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
     if (found.length > 0)
       return {
         kind: 'settled',
-        message: `forwards to ${enumerate(draft.status.targets.map(({ instance }) => instance))}`,
+        message: `forwards to ${formatTruncatedNames(draft.status.targets.map(({ instance }) => instance))}`,
       };
     const family = draft.spec.listenAddress.includes(':') ? 'IPv6' : 'IPv4';
     const message = `none of its targets is a ready instance in this namespace with an ${family} address on network ${draft.spec.network}`;

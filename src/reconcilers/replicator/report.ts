@@ -82,7 +82,7 @@ export function evaluateLag(
 }
 
 /** The disk of an instance that has been stopped since before its copy fits any state of a volume. */
-export function findIncomplete(
+export function findIncompleteCopyCondition(
   transfers: readonly Transfer[],
   getInstance: (name: string) => Instance | undefined,
 ): ConditionText | undefined {

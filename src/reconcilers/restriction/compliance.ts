@@ -1,6 +1,6 @@
 import {
   findViolations,
-  isInGroups,
+  isMemberInGroups,
   describeViolation,
   type RestrictionContext,
   type Violation,
@@ -10,7 +10,7 @@ import type { Restriction } from '../../api/generated/restriction.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { compareText } from '../../base/compare-text.ts';
 import type { Draft } from '../draft.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import type { Step } from '../step.ts';
 
 export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
@@ -43,7 +43,7 @@ export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
     }));
     if (found.length === 0) return { kind: 'settled', message: 'nothing violates it' };
     const names = new Set(found.map(({ kind, name }) => `${kind} ${name}`));
-    const message = `violated by ${enumerate([...names])}`;
+    const message = `violated by ${formatTruncatedNames([...names])}`;
     return { kind: 'settled', status: 'False', reason: 'Violated', message };
   },
 };
@@ -53,7 +53,7 @@ function evaluatePlace(
   { allowed, getMember }: RestrictionContext,
 ): readonly Violation[] {
   const member = (object as Partial<Instance>).status?.member; // a volume has the same field
-  return member === undefined || isInGroups(getMember(member), allowed.clusterGroups)
+  return member === undefined || isMemberInGroups(getMember(member), allowed.clusterGroups)
     ? []
     : [{ rule: 'clusterGroups', asked: `its placement on member ${member}` }];
 }

@@ -1,5 +1,5 @@
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { findSource, nameSource } from '../../api/storage/snapshot-source.ts';
+import { findSource, describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import type { ExpiryDeps } from './expiry.ts';
@@ -8,7 +8,7 @@ import type { PlacementDeps } from './placement.ts';
 const timeoutMs = 3_600_000;
 
 /** An import creates the snapshots before their instance or volume. Deletes those of an import that died in between. */
-export const abandoned: Step<Draft<Snapshot>, ExpiryDeps & PlacementDeps> = {
+export const cleanUpAbandonedImportStep: Step<Draft<Snapshot>, ExpiryDeps & PlacementDeps> = {
   async run(draft, { getSource, nowMs, remove }, signal) {
     const { metadata, spec } = draft;
     const isImported = /^import-[0-9a-f]{8}$/.test(spec.image ?? '');
@@ -18,7 +18,7 @@ export const abandoned: Step<Draft<Snapshot>, ExpiryDeps & PlacementDeps> = {
       return {
         kind: 'waiting',
         reason: 'Importing',
-        message: `waiting for ${nameSource(spec.of)}`,
+        message: `waiting for ${describeSnapshotSource(spec.of)}`,
         recheckMs,
       };
     await remove(draft, signal);

@@ -13,10 +13,10 @@ const minuteMs = 60_000;
 // A snapshot missed during a leader change is still taken. After a longer outage, a late one would only be surprising.
 const graceMs = 10 * minuteMs;
 
-export type Scheduled = Instance | StorageVolume;
+export type ScheduledSnapshotSource = Instance | StorageVolume;
 
 /** Returns when a scheduled snapshot was last due, or undefined if none is to be taken now. */
-export function findDue(source: Scheduled, nowMs: number): number | undefined {
+export function findSnapshotDueTime(source: ScheduledSnapshotSource, nowMs: number): number | undefined {
   const { metadata, spec } = source;
   const schedule = spec.snapshots?.schedule;
   if (schedule === undefined || !isWorthKeeping(source)) return undefined;
@@ -30,7 +30,7 @@ export function findDue(source: Scheduled, nowMs: number): number | undefined {
 }
 
 /** The name contains the due time, so that no second snapshot can be created for it. */
-export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
+export function buildScheduledSnapshot(source: ScheduledSnapshotSource, dueMs: number): Snapshot {
   const { metadata, spec } = source;
   const { name, namespace = '' } = metadata;
   const of = { kind: isVolume(source) ? 'StorageVolume' : 'Instance', name } as const;
@@ -47,7 +47,7 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
   return buildCapture({ purpose: 'schedule', id: stamp, namespace, nowMs: dueMs, spec: wanted }, of);
 }
 
-function isWorthKeeping(source: Scheduled): boolean {
+function isWorthKeeping(source: ScheduledSnapshotSource): boolean {
   // A held copy has no complete disk yet. During a live move, a snapshot would abort the move or be copied while the VM is
   // paused.
   if (source.spec.hold !== undefined) return false;
@@ -60,6 +60,6 @@ function isWorthKeeping(source: Scheduled): boolean {
   return state === 'Running' || (state === 'Stopped' && source.spec.snapshots?.whenStopped === true);
 }
 
-function isVolume(source: Scheduled): source is StorageVolume {
+function isVolume(source: ScheduledSnapshotSource): source is StorageVolume {
   return source.kind === storageVolumes.kind;
 }

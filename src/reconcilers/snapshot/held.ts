@@ -5,14 +5,14 @@ import { findSource, snapshotSources } from '../../api/storage/snapshot-source.t
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { settled, type Step } from '../step.ts';
 
-export interface HeldDeps {
+export interface OwnerAndFinalizerDeps {
   /** Looks up the instance or volume in the snapshot's namespace. */
   readonly getSource: (of: SnapshotOf) => KubernetesObject | undefined;
   readonly hasMember: (name: string) => boolean;
 }
 
 /** Makes the snapshot's source its owner, by UID, and keeps a finalizer until the member has removed the snapshot. */
-export const held: Step<Snapshot, HeldDeps> = {
+export const ownerAndFinalizerStep: Step<Snapshot, OwnerAndFinalizerDeps> = {
   run(draft, { getSource, hasMember }) {
     const { metadata, spec, status } = draft;
     const source = getSource(spec.of);

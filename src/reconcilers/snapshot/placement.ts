@@ -1,5 +1,5 @@
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { findSource, nameSource } from '../../api/storage/snapshot-source.ts';
+import { findSource, describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { placedOn } from '../storagevolume/moving.ts';
@@ -17,7 +17,7 @@ export interface PlacementDeps {
 const heldRecheckMs = 100;
 
 /** Reassigns a snapshot to the member to which its source has moved, even if the snapshot is being deleted. */
-export const following: Step<Draft<Snapshot>, PlacementDeps> = {
+export const followMovedSourceStep: Step<Draft<Snapshot>, PlacementDeps> = {
   run(draft, { getSource }) {
     const { spec, status } = draft;
     const source = getSource(spec.of);
@@ -38,7 +38,7 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
     const source = getSource(of);
     if (source === undefined) {
       const reason = of.kind === 'Instance' ? 'InstanceNotFound' : 'VolumeNotFound';
-      return blocked(reason, `${nameSource(of)} does not exist`, true);
+      return blocked(reason, `${describeSnapshotSource(of)} does not exist`, true);
     }
     // Wait for the owner reference, so that the host learns when the snapshot has to be removed.
     if (findSource(draft) === undefined) {
@@ -46,7 +46,7 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
       return { kind: 'waiting', reason: 'NotHeldYet', message, recheckMs: heldRecheckMs };
     }
     const member = source.status?.member;
-    if (member === undefined) return blocked('NoDisk', `${nameSource(of)} has no disk yet`);
+    if (member === undefined) return blocked('NoDisk', `${describeSnapshotSource(of)} has no disk yet`);
     status.member = member;
     return placedOn(member);
   },

@@ -1,6 +1,6 @@
 import type { StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
 import type { ReadyDeps } from '../created-on-members.ts';
-import { enumerate } from '../in-use.ts';
+import { formatTruncatedNames } from '../in-use.ts';
 import { settled, settledFalse, type Step } from '../step.ts';
 
 interface WithMemberParts {
@@ -27,7 +27,7 @@ export const healthy: Step<WithMemberParts, ReadyDeps> = {
       });
     const [first, ...others] = troubles;
     if (first === undefined) return settled;
-    const more = others.length === 0 ? '' : ` (see also ${enumerate(others.map(({ name }) => name))})`;
+    const more = others.length === 0 ? '' : ` (see also ${formatTruncatedNames(others.map(({ name }) => name))})`;
     return settledFalse(first.reason, `${first.name}: ${first.message}${more}`);
   },
 };

@@ -1,5 +1,5 @@
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { mayTearDown } from '../../api/pending-deletion.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { ReadyDeps } from '../created-on-members.ts';
@@ -7,7 +7,7 @@ import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 
 /** Chooses the member that performs a shared pool's one-time work, and replaces it if it becomes unable to. */
-export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
+export const choosePoolKeeperStep: Step<Draft<StoragePool>, ReadyDeps> = {
   run(draft, { listOnlineMembers }) {
     const { spec, status } = draft;
     if (!isSharedDriver(spec.driver)) return settled;
@@ -17,7 +17,7 @@ export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
     // The keeper deletes the pool once no other member lists it, so drop offline members. They clean up when they return.
     if (isEnding) status.members = status.members?.filter(({ name }) => online.includes(name));
     const able = online.filter((name) =>
-      isEnding ? status.members?.some((part) => part.name === name) : isCreatedOn(draft, name),
+      isEnding ? status.members?.some((part) => part.name === name) : isCreatedOnMember(draft, name),
     );
     const candidates = able.length > 0 ? able : online;
     if (!candidates.includes(status.keeper ?? '')) status.keeper = candidates[0] ?? status.keeper;

@@ -1,11 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { carries, isHandedOver } from '../../api/placement/move.ts';
+import { moveIncludesVolume, isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 
-export interface FollowingDeps {
+export interface FollowMovedInstanceDeps {
   /** Returns the instances that use the volume. */
   readonly listInstances: () => readonly Instance[];
   /** Looks up an instance in the volume's namespace. */
@@ -14,22 +14,22 @@ export interface FollowingDeps {
 }
 
 /** Reassigns a volume when the instance that carries it is handed over. The instance's handover is the deciding write. */
-export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
+export const followMovedInstanceStep: Step<Draft<StorageVolume>, FollowMovedInstanceDeps> = {
   run(draft, { listInstances, getInstance, nowMs }) {
     const { status } = draft;
     // The carrying instance is also looked up by name, because the volume may have been detached from it since the handover.
     const known = status.move?.instance === undefined ? undefined : getInstance(status.move.instance);
-    const carrier = [known, ...listInstances()].find((one) => carries(one?.status?.move, draft));
+    const carrier = [known, ...listInstances()].find((one) => moveIncludesVolume(one?.status?.move, draft));
     const move = carrier?.status?.move;
     if (carrier !== undefined || status.move?.instance !== undefined) delete status.move;
     if (carrier === undefined || move === undefined) return settled;
-    if (isHandedOver(move)) handVolumeTo(draft, move.to, nowMs());
+    if (isHandedOver(move)) reassignVolumeToMember(draft, move.to, nowMs());
     else status.move = { instance: carrier.metadata.name, to: move.to };
     return settled;
   },
 };
 
-export function handVolumeTo(
+export function reassignVolumeToMember(
   { metadata, status }: Draft<StorageVolume>,
   member: string,
   nowMs: number,

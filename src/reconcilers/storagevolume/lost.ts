@@ -7,7 +7,7 @@ import type { VolumeDeps } from './placement.ts';
 type LostDeps = Pick<MovingDeps, 'sharedPool'> & Pick<VolumeDeps, 'hasMember'>;
 
 /** Whether the volume is in a local pool of a member that was removed. No member reports its `Ready` then. */
-export function isLost({ status }: StorageVolume, { hasMember, sharedPool }: LostDeps): boolean {
+export function isOnRemovedMember({ status }: StorageVolume, { hasMember, sharedPool }: LostDeps): boolean {
   return status?.member !== undefined && !hasMember(status.member) && sharedPool === undefined;
 }
 
@@ -15,9 +15,9 @@ export function isLost({ status }: StorageVolume, { hasMember, sharedPool }: Los
  * Reports a volume whose member was removed. The volume keeps `status.member`, so that it is not recreated empty, and
  * so that a restore finds it.
  */
-export const lost: Step<Draft<StorageVolume>, LostDeps> = {
+export const reportLostVolumeStep: Step<Draft<StorageVolume>, LostDeps> = {
   run(draft, deps) {
-    if (!isLost(draft, deps)) return settled;
+    if (!isOnRemovedMember(draft, deps)) return settled;
     const { member = '' } = draft.status;
     const message =
       `its data was on member ${member}, which was removed; ` +

@@ -3,15 +3,15 @@ import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { isCreatedOn } from '../../api/is-created-on.ts';
+import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
-import { unavailability } from '../member/availability.ts';
+import { findUnschedulableReason } from '../member/availability.ts';
 import type { Outcome } from '../step.ts';
-import { handVolumeTo, type FollowingDeps } from './following.ts';
+import { reassignVolumeToMember, type FollowMovedInstanceDeps } from './following.ts';
 
-export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs'> {
+export interface MovingDeps extends Pick<FollowMovedInstanceDeps, 'listInstances' | 'nowMs'> {
   readonly getMember: (name: string) => Member | undefined;
   /** The cluster's feature level. A newly created cluster has none yet. */
   readonly featureLevel: number | undefined;
@@ -45,7 +45,7 @@ export function moveVolume(draft: Draft<StorageVolume>, member: string, deps: Mo
   status.move ??= { to, phase: 'Stopping', attempt: metadata.resourceVersion };
   if (status.move.phase !== 'Copied')
     return { kind: 'settled', reason: 'Moving', message: `moving from member ${member} to ${to}` };
-  handVolumeTo(draft, to, deps.nowMs());
+  reassignVolumeToMember(draft, to, deps.nowMs());
   delete status.move;
   if (requested !== undefined) status.requestedMember = to;
   return placedOn(to);
@@ -91,9 +91,9 @@ function findTargetObstacle(
   { findNamesake, getMember, pool }: MovingDeps,
 ): string | undefined {
   const target = getMember(to);
-  const away = target === undefined ? 'does not exist' : unavailability(target);
+  const away = target === undefined ? 'does not exist' : findUnschedulableReason(target);
   if (away !== undefined) return `member ${to} ${away}`;
-  if (!isCreatedOn(pool, to)) return `member ${to} does not have pool ${poolName}`;
+  if (!isCreatedOnMember(pool, to)) return `member ${to} does not have pool ${poolName}`;
   const namesake = findNamesake(to);
   return namesake && `volume "${namesake}" has the same name in pool ${poolName} there`;
 }

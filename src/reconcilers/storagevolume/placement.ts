@@ -21,7 +21,7 @@ export interface VolumeDeps {
 }
 
 /** Adds the finalizer before any member has the volume. Removes it here only if no member can have any data. */
-export const held: Step<StorageVolume, VolumeDeps> = {
+export const volumeFinalizerStep: Step<StorageVolume, VolumeDeps> = {
   run({ metadata, status }, { hasMember }) {
     const member = status?.member;
     if (!isDeleting(metadata)) addFinalizer(metadata, volumeFinalizer);

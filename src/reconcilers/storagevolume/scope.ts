@@ -2,10 +2,10 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
-import type { SharingDeps } from './sharing.ts';
+import type { AssignSharedVolumeDeps } from './sharing.ts';
 
 /** Marks the volumes that every member has to watch. */
-export const scope: Step<Draft<StorageVolume>, Pick<SharingDeps, 'sharedPool'>> = {
+export const markWatchScopeStep: Step<Draft<StorageVolume>, Pick<AssignSharedVolumeDeps, 'sharedPool'>> = {
   run({ status }, { sharedPool }) {
     if (poolHas(sharedPool, 'multiMount')) status.scope = 'Cluster';
     return settled;

@@ -2,7 +2,7 @@ import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 
 /** The location of the copy, from the Transfer or from an existing copy. */
 export interface Destination<T> extends Pick<TransferSpec, 'member' | 'pool'> {
@@ -30,7 +30,7 @@ export function deriveInstanceCopySpec(
     image: existing === undefined ? spec.image : existing.spec.image,
     standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
   };
-  const wanted = existing === undefined ? pool : findRoot(existing.spec, getProfile)?.[1].disk?.pool;
+  const wanted = existing === undefined ? pool : findRootDiskDevice(existing.spec, getProfile)?.[1].disk?.pool;
   return wanted === undefined ? carried : withRootIn(wanted, carried, getProfile);
 }
 
@@ -39,17 +39,17 @@ function withRootIn(
   carried: InstanceSpec,
   getProfile: (name: string) => Profile | undefined,
 ): InstanceSpec {
-  const [name, root] = findRoot(carried, getProfile) ?? [];
+  const [name, root] = findRootDiskDevice(carried, getProfile) ?? [];
   if (name === undefined || root?.disk?.pool === wanted) return carried;
   const moved: InstanceDevice = { type: 'disk', disk: { ...root?.disk, pool: wanted } };
   return { ...carried, devices: { ...carried.devices, [name]: moved } };
 }
 
-export function findRoot(
+export function findRootDiskDevice(
   spec: InstanceSpec,
   getProfile: (name: string) => Profile | undefined,
 ): readonly [string, InstanceDevice] | undefined {
-  return [...expandPresent({ spec }, getProfile).devices].find(([, { disk }]) => disk?.path === '/');
+  return [...expandWithExistingProfiles({ spec }, getProfile).devices].find(([, { disk }]) => disk?.path === '/');
 }
 
 export function deriveVolumeCopySpec(

@@ -4,30 +4,30 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
-import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { volumesOf } from '../instance/devices.ts';
 
-export type Disk = Instance | StorageVolume;
+export type InstanceOrVolume = Instance | StorageVolume;
 
 /** The source namespace. */
-export interface Origin {
+export interface SourceNamespaceObjects {
   readonly instances: readonly Instance[];
   readonly getProfile: (name: string) => Profile | undefined;
 }
 
-export function isInstance(disk: Disk): disk is Instance {
+export function isInstance(disk: InstanceOrVolume): disk is Instance {
   return disk.kind === 'Instance';
 }
 
-export function describeDisk({ kind, metadata }: Pick<Disk, 'kind' | 'metadata'>): string {
+export function describeDisk({ kind, metadata }: Pick<InstanceOrVolume, 'kind' | 'metadata'>): string {
   return `${kind === 'Instance' ? 'instance' : 'volume'} ${metadata.name}`;
 }
 
 /** Maps each volume to the names of the instances that use it. */
-export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string, readonly string[]> {
+export function mapVolumesToInstances({ instances, getProfile }: SourceNamespaceObjects): ReadonlyMap<string, readonly string[]> {
   const uses = instances.flatMap((instance) =>
-    volumesOf(expandPresent(instance, getProfile).devices).map((volume) => ({ volume, instance })),
+    volumesOf(expandWithExistingProfiles(instance, getProfile).devices).map((volume) => ({ volume, instance })),
   );
   return new Map(
     [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, all]) => [
@@ -40,39 +40,39 @@ export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string,
 /**
  * Returns the volumes that go with an instance. A replicator creates a separate Transfer for one that several instances use.
  */
-export function listIncludedVolumes({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
+export function listIncludedVolumes({ of, withoutVolumes }: TransferSpec, origin: SourceNamespaceObjects): readonly string[] {
   const leftOut = new Set(withoutVolumes);
   if (of.kind !== 'Instance') return [];
-  return [...mapUsers(origin)]
+  return [...mapVolumesToInstances(origin)]
     .filter(([volume, users]) => users.includes(of.name) && !leftOut.has(volume))
     .map(([volume]) => volume);
 }
 
 /** Returns why the original cannot be transferred in this mode, or undefined. */
-export function evaluateOriginal(
+export function findSourceTransferBlocker(
   { of, mode }: TransferSpec,
-  original: Disk,
-  origin: Origin,
+  original: InstanceOrVolume,
+  origin: SourceNamespaceObjects,
 ): string | undefined {
   const what = describeDisk(original);
   if (original.metadata.deletionTimestamp !== undefined) return `${what} is being deleted`;
   if (original.spec.hold !== undefined) return `${what} is held by another transfer`;
   const [owner] = mode === 'Move' ? (original.metadata.ownerReferences ?? []) : [];
   if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
-  if (!isMade(original)) return `${what} has no disk yet`;
+  if (!isDiskCreated(original)) return `${what} has no disk yet`;
   if (mode !== 'Move') return undefined;
-  const claim = isInstance(original) ? findClaim(original) : undefined;
-  if (claim !== undefined && isFinalClaim(claim)) return `${what} is claimed by ${claim.holder}`;
+  const claim = isInstance(original) ? findDisruptionClaim(original) : undefined;
+  if (claim !== undefined && claimRemovesInstance(claim)) return `${what} is claimed by ${claim.holder}`;
   if (isInstance(original)) return evaluateLeaving(original, origin);
-  const other = mapUsers(origin)
+  const other = mapVolumesToInstances(origin)
     .get(original.metadata.name)
     ?.find((user) => of.kind !== 'Instance' || user !== of.name);
   return other && `${what} is also used by instance ${other}, which is not being moved`;
 }
 
-function evaluateLeaving(original: Instance, { getProfile }: Origin): string | undefined {
+function evaluateLeaving(original: Instance, { getProfile }: SourceNamespaceObjects): string | undefined {
   const what = describeDisk(original);
-  if (expandPresent(original, getProfile).security.protectedFromDeletion === true)
+  if (expandWithExistingProfiles(original, getProfile).security.protectedFromDeletion === true)
     return `${what} is protected from deletion; set its spec.security.protectedFromDeletion to false first`;
   return original.spec.statefulStop === true
     ? `${what} saves its memory state when it stops, which cannot be transferred between clusters; unset spec.statefulStop`
@@ -80,10 +80,10 @@ function evaluateLeaving(original: Instance, { getProfile }: Origin): string | u
 }
 
 /** Returns why the existing object with the copy's name cannot be overwritten, or undefined. */
-export function evaluateExisting(
+export function findOverwriteBlocker(
   { of, mode }: TransferSpec,
-  original: Disk,
-  existing: Disk,
+  original: InstanceOrVolume,
+  existing: InstanceOrVolume,
 ): string | undefined {
   const what = describeDisk(existing);
   if (existing.metadata.deletionTimestamp !== undefined)
@@ -96,16 +96,16 @@ export function evaluateExisting(
   if (typeOf(existing) !== typeOf(original))
     return `${what} is of type ${typeOf(existing)} on the target, not ${typeOf(original)}`;
   if (existing.spec.hold !== undefined) return `${what} is held by another transfer on the target`;
-  return mode === 'Refresh' && isInstance(existing) && !isAtRest(existing)
+  return mode === 'Refresh' && isInstance(existing) && !isReportedStopped(existing)
     ? `${what} is running on the target; stop it first`
     : undefined;
 }
 
-function typeOf(disk: Disk): string {
+function typeOf(disk: InstanceOrVolume): string {
   return isInstance(disk) ? instanceType(disk.spec) : (disk.spec.contentType ?? 'filesystem');
 }
 
-export function isMade(disk: Disk): boolean {
+export function isDiskCreated(disk: InstanceOrVolume): boolean {
   return (isInstance(disk) ? disk.status?.imageDigest : disk.status?.path) !== undefined;
 }
 
@@ -113,7 +113,7 @@ export function isMade(disk: Disk): boolean {
  * Whether the instance's member has reported it as stopped for the current spec. An offline member reports nothing, and
  * may still run it.
  */
-export function isAtRest({ metadata, status }: Instance): boolean {
+export function isReportedStopped({ metadata, status }: Instance): boolean {
   if (status?.member === undefined) return true;
   const running = findCondition(status, 'Running');
   const isUnsure =

@@ -2,7 +2,7 @@ import { instanceProfiles } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
-import type { Origin } from './evaluate-plan.ts';
+import type { SourceNamespaceObjects } from './evaluate-plan.ts';
 
 // Limits for another cluster's objects, which no schema has validated. Merging profiles costs profiles times settings, so a
 // hostile cluster could block each leader's event loop in turn. The first two limits are above what the schemas allow.
@@ -24,7 +24,7 @@ const layered = [
 ] as const;
 
 /** Rejects a string in place of a map: copying it would create an entry per character, and use gigabytes for one response. */
-export function evaluateShape(object: unknown): string | undefined {
+export function findMalformedMapProblem(object: unknown): string | undefined {
   const { metadata, spec } = asObject(object);
   const { labels, annotations } = asObject(metadata);
   const parts = [...layered, 'standby'].map((key) => asObject(spec)[key]);
@@ -35,19 +35,19 @@ export function evaluateShape(object: unknown): string | undefined {
     : undefined;
 }
 
-export function evaluateInstanceWeight({ spec }: Instance): string | undefined {
+export function findInstanceSpecSizeProblem({ spec }: Instance): string | undefined {
   return instanceProfiles(spec).length > max.profiles
     ? `an instance has more than ${max.profiles} profiles`
     : undefined;
 }
 
-export function evaluateProfileWeight(profile: Profile): string | undefined {
+export function findProfileSpecSizeProblem(profile: Profile): string | undefined {
   return countSettings(profile) > max.settings
     ? `a profile has more than ${max.settings} settings`
     : undefined;
 }
 
-export function evaluateOriginWeight({ instances, getProfile }: Origin): string | undefined {
+export function findTotalSpecSizeProblem({ instances, getProfile }: SourceNamespaceObjects): string | undefined {
   let count = 0;
   for (const { spec } of instances) {
     for (const name of instanceProfiles(spec)) {

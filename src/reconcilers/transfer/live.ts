@@ -1,22 +1,22 @@
 import { nicHwaddr } from '../../api/instance/device-names.ts';
 import { instanceType } from '../../api/defaults.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { volumesOf } from '../instance/devices.ts';
-import { describeDisk, type Origin } from './evaluate-plan.ts';
+import { describeDisk, type SourceNamespaceObjects } from './evaluate-plan.ts';
 
-type GetProfile = Origin['getProfile'];
+type GetProfile = SourceNamespaceObjects['getProfile'];
 
 const restart = 'without --live it is shut down, and started on the target';
 
 /** Returns why the instance cannot move live, or undefined. */
-export function evaluateLive(original: Instance, getProfile: GetProfile): string | undefined {
+export function findLiveMoveBlocker(original: Instance, getProfile: GetProfile): string | undefined {
   const what = describeDisk(original);
   if (instanceType(original.spec) !== 'virtual-machine')
     return `${what} is a container, and only virtual machines move live; ${restart}`;
   if (original.status?.state !== 'Running')
     return `${what} is not running, so it cannot move live; move it without --live`;
-  const diskBlocker = findDiskMoveBlocker(original, volumesOf(expandPresent(original, getProfile).devices));
+  const diskBlocker = findDiskMoveBlocker(original, volumesOf(expandWithExistingProfiles(original, getProfile).devices));
   return (
     diskBlocker &&
     `${what} cannot move live: ${diskBlocker} cannot be transferred with its memory; ${restart}`
@@ -35,8 +35,8 @@ export function withHwaddrs(
   original: Instance,
   profiles: { readonly here: GetProfile; readonly there: GetProfile },
 ): InstanceSpec {
-  const before = expandPresent(original, profiles.here).devices;
-  const nics = [...expandPresent({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
+  const before = expandWithExistingProfiles(original, profiles.here).devices;
+  const nics = [...expandWithExistingProfiles({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
     const hwaddr = before.get(name)?.nic?.hwaddr ?? nicHwaddr(original.metadata.uid ?? '', name);
     return device.nic === undefined ? [] : [[name, { ...device, nic: { ...device.nic, hwaddr } }] as const];
   });

@@ -12,12 +12,12 @@ export function digestOf(...words: readonly (string | undefined)[]): string {
   return sha256Hex(JSON.stringify(words)).slice(0, 12);
 }
 
-export function nameOwnSnapshot({ kind, name }: SnapshotOf, own: string): string {
+export function nameTransferSnapshot({ kind, name }: SnapshotOf, own: string): string {
   return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
 }
 
 /** Returns the manual and scheduled snapshots, oldest first, without those that are broken, expired or being deleted. */
-export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
+export function listTransferableSnapshots(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
   return selectSnapshots(all, of.kind).filter(
     ({ metadata: { labels = {}, deletionTimestamp }, spec, status }) =>
       spec.of.name === of.name &&
@@ -31,8 +31,8 @@ export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: num
 /** `web.before` of `web` becomes `shop.before` of `shop`. */
 export function renameSnapshot(name: string, original: SnapshotOf, copy: SnapshotOf): string {
   if (original.name === copy.name) return name;
-  const prefix = nameOwnSnapshot(original, '');
-  return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const prefix = nameTransferSnapshot(original, '');
+  return nameTransferSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
 }
 
 /** Names snapshots' copies. Two can collide (`a` and `web.a` both give `shop.a`); the second gets a stable hash suffix. */

@@ -11,21 +11,21 @@ import { instanceSetLabel, restartedAnnotation, templateHashLabel } from '../../
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { referToTarget } from '../../api/operation.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { buildTargetReference } from '../../api/operation.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { isSharing } from '../../api/sharing.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { read, tryCreate, waitUntil } from '../client.ts';
+import { read, dryRunCreate, waitUntil } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { comesWithNamespace } from '../plan/plan-restore.ts';
 import type { RestorePlan } from '../plan/restore-plan.ts';
-import { createMarked, ignoreCancellation, patch, type Job } from '../restore-job.ts';
+import { createWithRestoreMarker, ignoreCancellation, patch, type Job } from '../restore-job.ts';
 import type { Source } from '../sources/source.ts';
 import { consumeItem } from '../sources/trash-items.ts';
 import { releaseClaims } from './claim-instances.ts';
 import { createDisk } from './create-disks.ts';
-import { dropForSpace } from './drop-for-space.ts';
-import { nameFormerSnapshot, overwriteDisks, replaceSpec, readAffected } from './overwrite-disks.ts';
+import { evictTrashForSpace } from './evict-trash-for-space.ts';
+import { nameRollbackSnapshot, overwriteDisks, replaceSpec, readAffectedInstances } from './overwrite-disks.ts';
 import { supplyImage } from './stage-disk.ts';
 import { finishSwaps, isSwapped, prepareSwaps } from './swap-disks.ts';
 
@@ -33,12 +33,12 @@ const maxNotes = 100;
 const startupMs = 10 * 60_000;
 
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
-export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
+export async function dryRunPlan(job: Job, plan: RestorePlan): Promise<void> {
   // The dry run is skipped if the disks depend on objects that the restore has yet to create, because
   // the API would reject them.
   if (plan.first.length > 0) return;
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
-    if (existing === undefined) await tryCreate(job.user, findResource(object), object);
+    if (existing === undefined) await dryRunCreate(job.user, findResource(object), object);
   for (const planned of plan.instances) await replaceSpec(job, planned, true);
 }
 
@@ -47,19 +47,19 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   const disks = [...plan.volumes, ...plan.instances];
   const kept = disks
     .filter((one) => one.existing !== undefined && !isSwapped(one))
-    .map(({ object }) => referToTarget(object))
-    .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
+    .map(({ object }) => buildTargetReference(object))
+    .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameRollbackSnapshot(job, of)}`);
   await job.report('creating objects', {
     notes: [...kept, ...plan.notes].slice(0, maxNotes),
   });
-  await dropForSpace(job, plan.drops ?? []);
+  await evictTrashForSpace(job, plan.drops ?? []);
   for (const object of plan.first) await createDependency(job, object);
   for (const { object, item } of plan.images) {
     await job.report(`restoring image ${object.metadata.name}`);
     await supplyImage(job, object, (image) => source.fill(image, item));
   }
   for (const [done, planned] of disks.filter(({ existing }) => existing === undefined).entries()) {
-    await job.report(`restoring ${nameSource(referToTarget(planned.object))}`, {
+    await job.report(`restoring ${describeSnapshotSource(buildTargetReference(planned.object))}`, {
       progress: `${done}/${disks.length}`,
     });
     await createDisk(job, source, planned);
@@ -94,7 +94,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
 
 /** An undo has succeeded only when the service is back. */
 async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
-  const names = [...plan.instances.map(({ object }) => object), ...(await readAffected(job, plan))].map(
+  const names = [...plan.instances.map(({ object }) => object), ...(await readAffectedInstances(job, plan))].map(
     ({ metadata }) => metadata.name,
   );
   const isBack = (seen: Instance): boolean =>
@@ -109,7 +109,7 @@ async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
 
 async function createDependency(job: Job, object: KubernetesObject): Promise<void> {
   const resource = findResource(object);
-  const created = await createMarked(job, resource, object).catch(ignoreReasons('AlreadyExists'));
+  const created = await createWithRestoreMarker(job, resource, object).catch(ignoreReasons('AlreadyExists'));
   if (created !== undefined || !comesWithNamespace(object)) return;
   // In a namespace that shares profiles, the default profile is a copy, which only the sharing controller writes.
   if (isSharing(await read(job.own, namespaces, object.metadata.namespace ?? ''), 'profiles')) return;

@@ -4,22 +4,22 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import {
   describeClaim,
-  findClaim,
-  findOverwrite,
-  isFinalClaim,
-  type Claim,
+  findDisruptionClaim,
+  findBackupRestoreClaim,
+  claimRemovesInstance,
+  type DisruptionClaim,
 } from '../../api/instance/claim.ts';
-import { evaluateRunning } from '../../api/instance/instance-progress.ts';
+import { evaluateStartStopProgress } from '../../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import { heldReason } from '../../api/link/replica.ts';
+import { heldStoppedReason } from '../../api/link/replica.ts';
 import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { systemClock } from '../../base/clock.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { poll, waitUntil } from '../client.ts';
 import {
-  listPresent,
-  listTouched,
+  listExistingObjects,
+  listCreatedOrClaimedObjects,
   patch,
   patchIfUnchanged,
   reread,
@@ -28,22 +28,22 @@ import {
 } from '../restore-job.ts';
 
 /** The maximum duration of one attempt at a restore, and so of its claims. */
-export const longestRunMs = 7 * 24 * 3_600_000;
+export const maxRestoreDurationMs = 7 * 24 * 3_600_000;
 /** How long a restore waits for another disruption to end, and for a shutdown. */
 const timeoutMs = 15 * 60_000;
 const usualShutdownMs = 30_000;
 const releaseMs = 20_000;
 
 export function isClaimedBy({ restore }: Pick<Job, 'restore'>, instance: Instance): boolean {
-  return findOverwrite(instance)?.uid === restore.metadata.uid;
+  return findBackupRestoreClaim(instance)?.uid === restore.metadata.uid;
 }
 
 /** Takes the instance's claim once it is free. The instance keeps running. */
 export async function claimInstance(job: Job, instance: Instance): Promise<void> {
   const { own, restore } = job;
   const { name } = instance.metadata;
-  const findOther = (seen: Instance): Claim | undefined =>
-    isClaimedBy(job, seen) ? undefined : findClaim(seen);
+  const findOther = (seen: Instance): DisruptionClaim | undefined =>
+    isClaimedBy(job, seen) ? undefined : findDisruptionClaim(seen);
   await retryOnConflict(async () => {
     const current = await reread(own, instances, instance);
     const first = findOther(current);
@@ -51,7 +51,7 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
     const endMs = systemClock.monotonicMs() + timeoutMs;
     const isFree = (seen: Instance): boolean => {
       const other = findOther(seen);
-      if (other !== undefined && (isFinalClaim(other) || systemClock.monotonicMs() > endMs))
+      if (other !== undefined && (claimRemovesInstance(other) || systemClock.monotonicMs() > endMs))
         throw new Error(`instance ${name} is claimed by ${other.holder}`);
       return other === undefined;
     };
@@ -60,19 +60,19 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
       : await job.whileIdle(() => waitUntil(own, instances, instance, isFree));
     if (isClaimedBy(job, free)) return;
     const nowMs = systemClock.now();
-    const claim: Claim = {
+    const claim: DisruptionClaim = {
       action: 'Overwrite',
       holder: `BackupRestore ${restore.metadata.name}`,
       uid: restore.metadata.uid,
       keepsStopped: false,
       since: formatTimestamp(nowMs),
-      deadline: formatTimestamp(nowMs + longestRunMs),
+      deadline: formatTimestamp(nowMs + maxRestoreDurationMs),
     };
     await patchIfUnchanged(own, instances, free, { status: { claim } });
   });
   // A pending rename would combine the restored disk with the spec from before the restore. The claim makes later
   // renames fail.
-  const successor = (await listPresent(job, instances)).find((one) => isRenamedFrom(one, instance));
+  const successor = (await listExistingObjects(job, instances)).find((one) => isRenamedFrom(one, instance));
   if (successor !== undefined)
     throw new Error(`instance ${name} is being renamed to ${successor.metadata.name}`);
 }
@@ -91,9 +91,9 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
   });
   const hasStopped = (seen: Instance): boolean => {
     requireKeptStopped(job, stopping, seen);
-    if (!isClaimedBy(job, seen)) return evaluateRunning(seen, false).kind === 'done';
+    if (!isClaimedBy(job, seen)) return evaluateStartStopProgress(seen, false).kind === 'done';
     // Only this reason of `Running` proves that the member has seen the restore's claim, and is not starting the instance.
-    return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldReason;
+    return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldStoppedReason;
   };
   // Keep this restore's worker slot during an ordinary shutdown, because queueing for a new one would prolong the downtime.
   const endMs = systemClock.monotonicMs() + usualShutdownMs;
@@ -116,7 +116,7 @@ export function requireKeptStopped(job: Job, stopped: Instance, now: Instance): 
 }
 
 export async function listClaimed(job: Job): Promise<readonly Instance[]> {
-  return (await listTouched(job, instances)).filter((one) => isClaimedBy(job, one));
+  return (await listCreatedOrClaimedObjects(job, instances)).filter((one) => isClaimedBy(job, one));
 }
 
 /**
@@ -124,11 +124,11 @@ export async function listClaimed(job: Job): Promise<readonly Instance[]> {
  * would mistake a stale report for a permanent hold.
  */
 export async function releaseClaims(job: Job): Promise<void> {
-  const setAll = async (claim: Partial<Claim> | null): Promise<void> => {
+  const setAll = async (claim: Partial<DisruptionClaim> | null): Promise<void> => {
     for (const instance of await listClaimed(job))
       await update(job.own, instance, (seen) => (isClaimedBy(job, seen) ? { status: { claim } } : undefined));
   };
-  const isHeld = ({ status }: Instance): boolean => findCondition(status, 'Running')?.reason === heldReason;
+  const isHeld = ({ status }: Instance): boolean => findCondition(status, 'Running')?.reason === heldStoppedReason;
   await setAll({ keepsStopped: false });
   await poll(job.own, releaseMs, async () => !(await listClaimed(job)).some(isHeld));
   await setAll(null);

@@ -3,10 +3,10 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, snapshots, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { fromNothing } from '../../api/instance/adoption.ts';
-import { referToTarget } from '../../api/operation.ts';
+import { emptyDiskSource } from '../../api/instance/adoption.ts';
+import { buildTargetReference } from '../../api/operation.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { isReady, poll, read, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
@@ -15,9 +15,9 @@ import {
   withImage,
   type PlannedDisk,
   type StagedDisk,
-  type Subject,
+  type InstanceOrVolume,
 } from '../plan/restore-plan.ts';
-import { createMarked, patch, update, type Job } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, update, type Job } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
 import type { Source } from '../sources/source.ts';
 import { deliverDisk, trackProgress } from './deliver-disk.ts';
@@ -33,21 +33,21 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
   if ((await source.handOver?.(planned)) === true) return;
   if (item === undefined) {
     if (isInstance(object)) throw new Error(`the backup lacks the disk of ${object.metadata.name}`);
-    await createMarked(job, storageVolumes, object);
+    await createWithRestoreMarker(job, storageVolumes, object);
     return;
   }
   const stage = async (on: string | undefined): Promise<Image> => {
     const image = await stageDisk(job, item, on, (empty) => source.fill(empty, item));
-    await job.report(`unpacking ${nameSource(referToTarget(object))}`);
+    await job.report(`unpacking ${describeSnapshotSource(buildTargetReference(object))}`);
     return image;
   };
   if (!isInstance(object))
     return createFromImages(job, source, planned, { image: await stage(member), snapshots: [] });
   // Create the instance with `status.recovery`, as if it had lost its disk, so that its member fetches the disk from the
   // backup. The instance then still refers to its original Image, and the temporary Image of the disk can be deleted.
-  const instance = await createUnplaced(job, object);
+  const instance = await createUnplacedInstance(job, object);
   await job.report(`placing instance ${object.metadata.name}`);
-  await place(job, planned, instance, {
+  await placeRestoredInstance(job, planned, instance, {
     recovery: { backup: job.restore.spec.backup, digest: item.digest ?? unknownDigest },
   });
   const image = await deliverDisk(job.own, instance, stage, trackProgress());
@@ -72,11 +72,11 @@ async function createFromImages(
     // The creation order must be kept, and snapshots are sorted by their creation time in seconds, and then by name.
     if (name < (pending.at(-1)?.metadata.name ?? '')) await systemClock.sleep(1_000, own.signal);
     pending.push(
-      await createMarked(job, snapshots, { ...object, spec: { ...object.spec, image: image.metadata.name } }),
+      await createWithRestoreMarker(job, snapshots, { ...object, spec: { ...object.spec, image: image.metadata.name } }),
     );
   }
-  const follow = (seen: Snapshot | Subject): boolean => (source.follow?.(seen), isReady(seen));
-  const subject = await createFrom(job, planned, staged.image.metadata.name);
+  const follow = (seen: Snapshot | InstanceOrVolume): boolean => (source.follow?.(seen), isReady(seen));
+  const subject = await createFromImage(job, planned, staged.image.metadata.name);
   follow(subject);
   const { member } = (await waitUntil(own, findResource(subject), subject, follow)).status ?? {};
   for (const [index, snapshot] of pending.entries()) {
@@ -100,8 +100,8 @@ export function awaitFreeName(own: Client, { metadata }: Snapshot): Promise<bool
  * otherwise wait for an instance to use it. If an instance already uses it, the controller places it on that instance's
  * member.
  */
-export async function createFrom(job: Job, { object, member }: PlannedDisk, image: string): Promise<Subject> {
-  const subject = await createMarked(job, findResource(object), withImage(object, image));
+export async function createFromImage(job: Job, { object, member }: PlannedDisk, image: string): Promise<InstanceOrVolume> {
+  const subject = await createWithRestoreMarker(job, findResource(object), withImage(object, image));
   if (isInstance(subject) || subject.spec.member !== undefined) return subject;
   if (member === undefined) throw new Error(`no member is available for volume ${subject.metadata.name}`);
   return update(job.own, subject, ({ status }) =>
@@ -113,16 +113,16 @@ export async function createFrom(job: Job, { object, member }: PlannedDisk, imag
  * Creates the instance with a reference to a nonexistent profile, so that it is not placed and gets no empty disk.
  * `place` removes that reference.
  */
-export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
+export function createUnplacedInstance(job: Job, object: Instance): Promise<Instance> {
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
   // The API requires `spec.from` on a container that has no image.
   const isBare = object.spec.image === undefined && instanceType(object.spec) === 'container';
-  const spec = { ...object.spec, running: false, profiles, ...(isBare && { from: fromNothing }) };
-  return createMarked(job, instances, { ...object, spec });
+  const spec = { ...object.spec, running: false, profiles, ...(isBare && { from: emptyDiskSource }) };
+  return createWithRestoreMarker(job, instances, { ...object, spec });
 }
 
 /** Sets the status of an instance that has had a disk before, and releases the instance to the scheduler. */
-export async function place(
+export async function placeRestoredInstance(
   { own, user }: Job,
   planned: PlannedDisk,
   instance: Instance,

@@ -7,19 +7,19 @@ import type { BackupRestoreStatusItem as Progress } from '../../api/generated/ba
 import type { Image } from '../../api/generated/image.ts';
 import { images, members } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { importerOf } from '../../api/image/image-source.ts';
+import { importingMemberOf } from '../../api/image/image-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import type { Subject } from '../plan/restore-plan.ts';
+import type { InstanceOrVolume } from '../plan/restore-plan.ts';
 import { update } from '../restore-job.ts';
 
 /** Is called with each state of the disk. Throws once the disk has been in one state for too long, or has failed too often. */
-export type Track = (next: Omit<Progress, 'since'>) => Promise<void>;
+export type DiskProgressCallback = (next: Omit<Progress, 'since'>) => Promise<void>;
 
 export const uploadTimeoutMs = 5 * 60_000;
 /** The timeout of a wait for a member. It allows a member that has just joined to create its pools and networks. */
-export const placementMs = 2 * 60_000;
+export const placementTimeoutMs = 2 * 60_000;
 const longestMs: Partial<Record<Progress['state'], number>> = {
   AwaitingUpload: uploadTimeoutMs,
   Uploading: Infinity,
@@ -32,7 +32,7 @@ export const noUploadMessage = 'no client uploaded it within 5 minutes';
 
 export class NoUploadError extends Error {}
 
-export function trackProgress(first?: Progress, save?: (progress: Progress) => Promise<void>): Track {
+export function trackProgress(first?: Progress, save?: (progress: Progress) => Promise<void>): DiskProgressCallback {
   let before = first;
   return async (next) => {
     const { state, message = '' } = next;
@@ -41,7 +41,7 @@ export function trackProgress(first?: Progress, save?: (progress: Progress) => P
     const failures = isNewFailure ? (before?.failures ?? 0) + 1 : before?.failures;
     before = { image: before?.image, ...next, since, failures };
     await save?.(before);
-    if (systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementMs) || failures === maxFailures)
+    if (systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementTimeoutMs) || failures === maxFailures)
       throw state === 'AwaitingUpload'
         ? new NoUploadError(noUploadMessage)
         : new Error(`no progress: ${message}`);
@@ -51,11 +51,11 @@ export function trackProgress(first?: Progress, save?: (progress: Progress) => P
 /** Waits until the member has the disk. If the member reports that it needs the content, `stage` sends the content to it. */
 export async function deliverDisk(
   own: Client,
-  subject: Subject,
+  subject: InstanceOrVolume,
   stage: (member: string) => Promise<Image>,
-  track: Track,
+  track: DiskProgressCallback,
 ): Promise<Image | undefined> {
-  const follow = (isStaged: boolean): Promise<Subject> =>
+  const follow = (isStaged: boolean): Promise<InstanceOrVolume> =>
     waitUntil(own, findResource(subject), subject, async ({ status }) => {
       // An instance that its member still knows is `Prepared` even if its disk could not be created, so `Ready` has the cause.
       const isPreparing = findCondition(status, 'Prepared')?.status === 'False';
@@ -84,10 +84,10 @@ export async function deliverDisk(
 }
 
 /** Waits while a client uploads the content. The client deletes the Image if its upload fails. */
-export function awaitUpload(own: Client, image: Image, name: string, track: Track): Promise<Image> {
+export function awaitUpload(own: Client, image: Image, name: string, track: DiskProgressCallback): Promise<Image> {
   return waitFor(own, images, image, async (seen) => {
     if (isReady(seen)) return true;
-    const member = importerOf(seen) ?? '';
+    const member = importingMemberOf(seen) ?? '';
     // The status of a member that has died still shows it as fetching.
     const isDown = member !== '' && isMemberOffline(await read(own, members, member));
     const isUploading = seen.status?.members?.some(({ state }) => state === 'Fetching') === true;

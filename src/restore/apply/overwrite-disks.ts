@@ -8,17 +8,17 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import { buildOperation, referToTarget, type OperationRequest } from '../../api/operation.ts';
+import { buildOperation, buildTargetReference, type OperationRequest } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import { listAffected } from '../plan/list-affected.ts';
-import { isInstance, type PlannedDisk, type RestorePlan, type Subject } from '../plan/restore-plan.ts';
-import { createMarked, isCreatedBy, listPresent, patch, remove, reread, type Job } from '../restore-job.ts';
+import { listInstancesToStop } from '../plan/list-instances-to-stop.ts';
+import { isInstance, type PlannedDisk, type RestorePlan, type InstanceOrVolume } from '../plan/restore-plan.ts';
+import { createWithRestoreMarker, isCreatedBy, listExistingObjects, patch, remove, reread, type Job } from '../restore-job.ts';
 import type { Source } from '../sources/source.ts';
 import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
@@ -31,7 +31,7 @@ type Entry = BackupRestoreStatusRestored;
 /** Stages all content first, so that the instances stop only once the backup is known to be readable. */
 export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan): Promise<void> {
   const disks = [...plan.volumes, ...plan.instances];
-  const staged: { readonly subject: Subject; readonly image: Image }[] = [];
+  const staged: { readonly subject: InstanceOrVolume; readonly image: Image }[] = [];
   for (const { existing, item, member } of disks)
     if (existing && item)
       staged.push({
@@ -40,22 +40,22 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
       });
   if (staged.length === 0) return;
   const entries = disks.map((disk): Entry => {
-    const of = referToTarget(disk.object);
+    const of = buildTargetReference(disk.object);
     const { existing } = disk;
     if (existing === undefined) return of;
     const running = isInstance(existing) ? wantsRunning(existing.spec) : undefined;
     return {
       ...of,
-      former: { snapshot: nameFormerSnapshot(job, of), diskID: readDiskID(existing), running },
+      former: { snapshot: nameRollbackSnapshot(job, of), diskID: readDiskID(existing), running },
     };
   });
   await job.report('stopping what is overwritten', { restored: entries });
   const stopped: Instance[] = [];
-  for (const instance of await readAffected(job, plan)) stopped.push(await keepStopped(job, instance));
-  for (const { subject } of staged) await keepFormerDisk(job, subject, `backup ${job.restore.spec.backup}`);
+  for (const instance of await readAffectedInstances(job, plan)) stopped.push(await keepStopped(job, instance));
+  for (const { subject } of staged) await takeRollbackSnapshot(job, subject, `backup ${job.restore.spec.backup}`);
   for (const { subject, image } of staged) {
-    const of = referToTarget(subject);
-    await job.report(`overwriting ${nameSource(of)}`);
+    const of = buildTargetReference(subject);
+    await job.report(`overwriting ${describeSnapshotSource(of)}`);
     const { name, expiresAt } = { ...image.metadata, ...image.spec };
     const annotations = { [restoredFromAnnotation]: of.name };
     const spec = { of, image: name, expiresAt };
@@ -68,18 +68,18 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
 }
 
 /** Takes the Snapshot from which `revertDisk` undoes the restore. Nothing may be running with the disk. */
-export async function keepFormerDisk(job: Job, subject: Subject, source: string): Promise<Snapshot> {
-  const of = referToTarget(subject);
-  await job.report(`taking a snapshot of ${nameSource(of)}`);
+export async function takeRollbackSnapshot(job: Job, subject: InstanceOrVolume, source: string): Promise<Snapshot> {
+  const of = buildTargetReference(subject);
+  await job.report(`taking a snapshot of ${describeSnapshotSource(of)}`);
   const annotations = isInstance(subject) ? { [formerSpecAnnotation]: JSON.stringify(subject.spec) } : {};
-  return takeSnapshot(job, nameFormerSnapshot(job, of), annotations, {
+  return takeSnapshot(job, nameRollbackSnapshot(job, of), annotations, {
     of,
     description: `before the restore of ${source}`,
   });
 }
 
-export async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
-  return listAffected([...(await listPresent(job, instances)), ...(await listPresent(job, profiles))], plan);
+export async function readAffectedInstances(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
+  return listInstancesToStop([...(await listExistingObjects(job, instances)), ...(await listExistingObjects(job, profiles))], plan);
 }
 
 /**
@@ -91,7 +91,7 @@ export async function requireUnchanged(
   plan: RestorePlan,
   stopped: readonly Instance[],
 ): Promise<void> {
-  for (const now of await readAffected(job, plan)) {
+  for (const now of await readAffectedInstances(job, plan)) {
     const before = stopped.find(({ metadata }) => metadata.uid === now.metadata.uid);
     if (before === undefined)
       throw new Error(`instance ${now.metadata.name} began to use an overwritten volume during the restore`);
@@ -104,7 +104,7 @@ function stopUnlessClaimed(job: Job, instance: Instance): { readonly running?: f
   return isClaimedBy(job, instance) ? {} : { running: false };
 }
 
-export function nameFormerSnapshot({ restore }: Job, of: SnapshotOf): string {
+export function nameRollbackSnapshot({ restore }: Job, of: SnapshotOf): string {
   const { metadata, status } = restore;
   return nameSnapshotOf(of, `before-restore-${metadata.uid?.slice(0, 5) ?? ''}${status?.attempts ?? 1}`);
 }
@@ -125,14 +125,14 @@ export async function replaceSpec(
 /** Returns an overwritten disk to its former state, whichever step was reached. The caller deletes the Snapshot. */
 export async function revertDisk(job: Job, { kind, name, former }: Entry): Promise<void> {
   const { own } = job;
-  const subject = await read(own, findResource<Subject>({ kind }), name);
+  const subject = await read(own, findResource<InstanceOrVolume>({ kind }), name);
   if (former === undefined || subject === undefined) return;
   const snapshot = await read(own, snapshots, former.snapshot);
   if (snapshot === undefined || !isCreatedBy(job, snapshot)) return;
   // There is nothing to revert: only the stop happens before the snapshot is taken, and the snapshot is
   // deleted only after a revert.
   if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
-  const isSettled = ({ status }: Subject): boolean => status?.operation?.diskID === undefined;
+  const isSettled = ({ status }: InstanceOrVolume): boolean => status?.operation?.diskID === undefined;
   const settled = await waitUntil(own, findResource(subject), subject, isSettled);
   if (readDiskID(settled) !== former.diskID) {
     if (isInstance(settled) && !isClaimedBy(job, settled) && shouldRun(settled))
@@ -160,7 +160,7 @@ export async function takeSnapshot(
 ): Promise<Snapshot> {
   const { apiVersion, kind } = snapshots;
   const metadata = { name, namespace: job.user.namespace, annotations };
-  const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
+  const snapshot = await createWithRestoreMarker(job, snapshots, { apiVersion, kind, metadata, spec });
   return waitUntil(job.own, snapshots, snapshot, async (seen) => {
     // Fail if the snapshot's Image is gone, because the snapshot would wait for hours while the instance stays stopped.
     if (image !== undefined && !isReady(seen)) await waitFor(job.own, images, image, () => true);
@@ -171,15 +171,15 @@ export async function takeSnapshot(
 export async function restoreSnapshot(
   job: Job,
   client: Client,
-  subject: Subject,
+  subject: InstanceOrVolume,
   snapshot: string,
   options: Pick<OperationRequest, 'withSettings' | 'withVolumes'> = {},
 ): Promise<void> {
   const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, namespace: client.namespace };
   const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot, ...options }), metadata };
-  const operation = await createMarked(job, operations, wanted, client);
+  const operation = await createWithRestoreMarker(job, operations, wanted, client);
   const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);
   await remove(job.own, operations, operation);
   if (status?.phase !== 'Succeeded')
-    throw new Error(`${nameSource(wanted.spec.of)}: ${findCondition(status, 'Ready')?.message ?? ''}`);
+    throw new Error(`${describeSnapshotSource(wanted.spec.of)}: ${findCondition(status, 'Ready')?.message ?? ''}`);
 }

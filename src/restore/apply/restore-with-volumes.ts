@@ -1,22 +1,22 @@
-import { listVolumeParts, findMissingPart, isVolumePart } from '../../api/capture/with-volumes.ts';
+import { listCapturedVolumes, explainMissingVolumeSnapshot, isCapturedVolumeSnapshot } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations, profiles, snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import { buildOperation, referToTarget } from '../../api/operation.ts';
+import { buildOperation, buildTargetReference } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { findSource, nameSource } from '../../api/storage/snapshot-source.ts';
-import { isReady, read, tryCreate, waitUntil } from '../client.ts';
+import { findSource, describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
+import { isReady, read, dryRunCreate, waitUntil } from '../client.ts';
 import { findObject } from '../kinds.ts';
 import { listVolumeNames } from '../plan/adapt-spec.ts';
-import { type Subject, isInstance } from '../plan/restore-plan.ts';
-import { type Job, ignoreCancellation, listPresent, remove, reread } from '../restore-job.ts';
+import { type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
+import { type Job, ignoreCancellation, listExistingObjects, remove, reread } from '../restore-job.ts';
 import { claimInstance, keepStopped, releaseClaims, requireKeptStopped } from './claim-instances.ts';
-import { keepFormerDisk, nameFormerSnapshot, restoreSnapshot } from './overwrite-disks.ts';
+import { takeRollbackSnapshot, nameRollbackSnapshot, restoreSnapshot } from './overwrite-disks.ts';
 
 interface Part {
-  readonly subject: Subject;
+  readonly subject: InstanceOrVolume;
   readonly snapshot: string;
 }
 
@@ -35,16 +35,16 @@ export async function planSnapshotRestore(job: Job, snapshot: string): Promise<S
   const found = await read(own, instances, name);
   if (found === undefined) throw new Error(`instance ${name} was deleted`);
   // From this write on, a failure releases the claim.
-  await job.report('checking the snapshots', { restored: [referToTarget(found)] });
+  await job.report('checking the snapshots', { restored: [buildTargetReference(found)] });
   await claimInstance(job, found);
   const instance = await reread(own, instances, found);
   const root = await requireSnapshot(job, { subject: instance, snapshot });
-  const missing = findMissingPart(root);
+  const missing = explainMissingVolumeSnapshot(root);
   if (missing !== undefined) throw new Error(`${missing}; ${rootOnlyAdvice}`);
-  const known = await listPresent(job, profiles);
+  const known = await listExistingObjects(job, profiles);
   const attached = listVolumeNames(instance.spec, (profile) => findObject(known, profiles, profile));
   const parts: Part[] = [];
-  for (const part of listVolumeParts(root)) {
+  for (const part of listCapturedVolumes(root)) {
     const subject = await read(own, storageVolumes, part.name);
     if (subject === undefined)
       throw new Error(`its volume ${part.name} was deleted or renamed; ${rootOnlyAdvice}`);
@@ -52,7 +52,7 @@ export async function planSnapshotRestore(job: Job, snapshot: string): Promise<S
     if (!attached.includes(part.name))
       throw new Error(`volume ${part.name} is no longer attached; attach it first, or ${rootOnlyAdvice}`);
     await requireSnapshot(job, { ...part, subject });
-    await tryCreate(
+    await dryRunCreate(
       user,
       operations,
       buildOperation(subject, { action: 'Restore', snapshot: part.snapshot }) as Operation,
@@ -69,15 +69,15 @@ export async function restoreWithVolumes(job: Job, plan: SnapshotPlan): Promise<
   const { instance, parts } = plan;
   const { name = '', withSettings } = job.restore.spec.snapshot ?? {};
   const restored = parts.map(({ subject }) => {
-    const of = referToTarget(subject);
-    return { ...of, former: { snapshot: nameFormerSnapshot(job, of), diskID: readDiskID(subject) } };
+    const of = buildTargetReference(subject);
+    return { ...of, former: { snapshot: nameRollbackSnapshot(job, of), diskID: readDiskID(subject) } };
   });
   await job.report('stopping the instance', { restored });
   const stopped = await keepStopped(job, instance);
   const former: Snapshot[] = [];
-  for (const { subject } of parts) former.push(await keepFormerDisk(job, subject, `snapshot ${name}`));
+  for (const { subject } of parts) former.push(await takeRollbackSnapshot(job, subject, `snapshot ${name}`));
   for (const [done, { subject, snapshot }] of parts.entries()) {
-    await job.report(`restoring ${nameSource(referToTarget(subject))}`, {
+    await job.report(`restoring ${describeSnapshotSource(buildTargetReference(subject))}`, {
       progress: `${done}/${parts.length}`,
     });
     requireKeptStopped(job, stopped, await reread(job.own, instances, instance));
@@ -102,19 +102,19 @@ async function requireSnapshot({ own }: Job, { subject, snapshot }: Part): Promi
   if (
     found === undefined ||
     findSource(found)?.uid !== subject.metadata.uid ||
-    !(isInstance(subject) || isVolumePart(found)) ||
+    !(isInstance(subject) || isCapturedVolumeSnapshot(found)) ||
     found.metadata.deletionTimestamp !== undefined
   )
     throw new Error(
-      `${nameSource(referToTarget(subject))} has no snapshot ${snapshot}${isInstance(subject) ? '' : `; ${rootOnlyAdvice}`}`,
+      `${describeSnapshotSource(buildTargetReference(subject))} has no snapshot ${snapshot}${isInstance(subject) ? '' : `; ${rootOnlyAdvice}`}`,
     );
   return waitUntil(own, snapshots, found, isReady);
 }
 
 async function requireNoOtherUser(job: Job, { instance, parts }: SnapshotPlan): Promise<void> {
-  const known = await listPresent(job, profiles);
+  const known = await listExistingObjects(job, profiles);
   const volumes = new Set(parts.flatMap(({ subject }) => (isInstance(subject) ? [] : subject.metadata.name)));
-  for (const other of await listPresent(job, instances)) {
+  for (const other of await listExistingObjects(job, instances)) {
     if (
       other.metadata.uid === instance.metadata.uid ||
       !(shouldRun(other) || other.status?.pid !== undefined)

@@ -5,17 +5,17 @@ import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
-import { importerOf } from '../../api/image/image-source.ts';
+import { importingMemberOf } from '../../api/image/image-source.ts';
 import { resourcePath, type ObjectName } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-import { systemClock, latestNow } from '../../base/clock.ts';
+import { systemClock, nowUpperBound } from '../../base/clock.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import { isReady, temporaryMs, waitFor, type Client } from '../client.ts';
-import { createMarked, patch, remove, type Job } from '../restore-job.ts';
+import { isReady, temporaryObjectTtlMs, waitFor, type Client } from '../client.ts';
+import { createWithRestoreMarker, patch, remove, type Job } from '../restore-job.ts';
 
 /** Sends the content of an Image that is awaiting its upload, or has a client send it. */
-export type Fill = (image: Image) => Promise<void>;
+export type UploadImageContent = (image: Image) => Promise<void>;
 
 /** Stores a disk as a temporary Image, whose member verifies the digest, the quota and its free space. */
 export function stageDisk(
@@ -23,22 +23,22 @@ export function stageDisk(
   { digest, type }: Pick<Image['spec'], 'digest' | 'type'>,
   /** The member that receives the content. It may be omitted only if the digest is given, and the cluster then chooses one. */
   member: string | undefined,
-  fill: Fill,
+  fill: UploadImageContent,
 ): Promise<Image> {
   const { apiVersion, kind } = images;
   const name = `${job.created === undefined ? 'restore' : 'import'}-${randomBytes(4).toString('hex')}`;
   const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
-  const expiresAt = formatTimestamp(latestNow(job.own.clock ?? systemClock) + temporaryMs);
+  const expiresAt = formatTimestamp(nowUpperBound(job.own.clock ?? systemClock) + temporaryObjectTtlMs);
   const spec = { source: { file: name, member }, digest, type, expiresAt };
   return supplyImage(job, { apiVersion, kind, metadata, spec }, fill);
 }
 
-export async function supplyImage(job: Job, wanted: Image, fill: Fill): Promise<Image> {
-  const image = await createMarked(job, images, wanted);
+export async function supplyImage(job: Job, wanted: Image, fill: UploadImageContent): Promise<Image> {
+  const image = await createWithRestoreMarker(job, images, wanted);
   await waitFor(job.own, images, image, (seen) => {
     const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
     if (reason === 'MemberNotFound') throw apiError('BadRequest', message);
-    return reason !== undefined && importerOf(seen) !== undefined;
+    return reason !== undefined && importingMemberOf(seen) !== undefined;
   });
   await fill(image);
   // `Stalled` is ignored here, because the member reported the file as missing until the upload.

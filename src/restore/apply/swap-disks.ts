@@ -6,25 +6,25 @@ import { members, snapshots, trashItems } from '../../api/generated/resources.ts
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
-import { referToTarget } from '../../api/operation.ts';
+import { buildTargetReference } from '../../api/operation.ts';
 import { nextDiskID, readDiskID } from '../../api/storage/disk-requests.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
-import { readManifest, readTrashDisk, swapGroupPrefix } from '../../api/storage/trash.ts';
+import { readManifest, readTrashDiskName, swapGroupPrefix } from '../../api/storage/trash.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { poll, read } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import { type PlannedDisk, type RestorePlan, type Subject, isInstance } from '../plan/restore-plan.ts';
-import { type Job, listPresent, patch, remove, update } from '../restore-job.ts';
-import { consumeItem, inTrash } from '../sources/trash-items.ts';
+import { type PlannedDisk, type RestorePlan, type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
+import { type Job, listExistingObjects, patch, remove, update } from '../restore-job.ts';
+import { consumeItem, trashNamespaceClient } from '../sources/trash-items.ts';
 import { keepStopped } from './claim-instances.ts';
-import { readAffected, requireUnchanged } from './overwrite-disks.ts';
+import { readAffectedInstances, requireUnchanged } from './overwrite-disks.ts';
 import { awaitSnapshots, recreateSnapshot } from './take-from-trash.ts';
 
 type Entry = BackupRestoreStatusRestored;
 
 interface Swap {
-  readonly subject: Subject;
+  readonly subject: InstanceOrVolume;
   readonly item: TrashItem | undefined;
 }
 
@@ -42,10 +42,10 @@ export async function prepareSwaps(job: Job, plan: RestorePlan): Promise<Entry[]
   if (!disks.some(isSwapped)) return undefined;
   await job.report('stopping what is overwritten');
   const stopped: Instance[] = [];
-  for (const instance of await readAffected(job, plan)) stopped.push(await keepStopped(job, instance));
+  for (const instance of await readAffectedInstances(job, plan)) stopped.push(await keepStopped(job, instance));
   await requireUnchanged(job, plan, stopped);
   return disks.map(({ object, existing, trashItem }) => ({
-    ...referToTarget(object),
+    ...buildTargetReference(object),
     swap: existing && trashItem && { item: trashItem.metadata.name, uid: existing.metadata.uid ?? '' },
   }));
 }
@@ -54,11 +54,11 @@ export async function prepareSwaps(job: Job, plan: RestorePlan): Promise<Entry[]
 export async function finishSwaps(job: Job, entries: readonly Entry[]): Promise<void> {
   const swaps: Swap[] = [];
   for (const { kind, name, swap } of entries) {
-    const subject = swap && (await read(job.own, findResource<Subject>({ kind }), name));
+    const subject = swap && (await read(job.own, findResource<InstanceOrVolume>({ kind }), name));
     if (swap === undefined || subject?.metadata.uid !== swap.uid) continue;
-    const found = await read(inTrash(job), trashItems, swap.item);
+    const found = await read(trashNamespaceClient(job), trashItems, swap.item);
     const item = found?.status?.reservedBy === job.restore.metadata.name ? found : undefined;
-    const request = (seen: Subject) =>
+    const request = (seen: InstanceOrVolume) =>
       seen.status?.swap?.id === nameSwap(job) ? undefined : item && { status: buildRequest(job, seen, item) };
     swaps.push({ subject: await update(job.own, subject, request), item });
   }
@@ -75,14 +75,14 @@ function nameSwap({ restore }: Job): string {
   return swapGroupPrefix + (restore.metadata.uid ?? '');
 }
 
-function buildRequest(job: Job, subject: Subject, item: TrashItem): object {
+function buildRequest(job: Job, subject: InstanceOrVolume, item: TrashItem): object {
   const { member, pool, sizeBytes, inUseSince = null } = item.spec;
   const { status = {} } = subject;
   const isMoved = member !== undefined && member !== status.member;
   const epoch = (status.epoch ?? 0) + 1;
   const swap: InstanceStatusSwap = {
     id: nameSwap(job),
-    disk: readTrashDisk(item),
+    disk: readTrashDiskName(item),
     pool,
     member,
     sizeBytes,
@@ -127,8 +127,8 @@ async function finishSwap(job: Job, { subject, item }: Swap): Promise<boolean> {
 }
 
 /** Waits even for a member that is offline, because it carries out the swap when it is back. Undefined if the object is gone. */
-function awaitMember({ own, whileIdle }: Job, subject: Subject): Promise<Subject | undefined> {
-  const check = async (seen: Subject | undefined) => {
+function awaitMember({ own, whileIdle }: Job, subject: InstanceOrVolume): Promise<InstanceOrVolume | undefined> {
+  const check = async (seen: InstanceOrVolume | undefined) => {
     if (seen?.metadata.uid !== subject.metadata.uid) return { seen: undefined };
     const { member = '', swap } = seen?.status ?? {};
     return swap?.phase === 'Requested' && (await read(own, members, member)) !== undefined
@@ -139,8 +139,8 @@ function awaitMember({ own, whileIdle }: Job, subject: Subject): Promise<Subject
 }
 
 /** Snapshots stay with the object, unless they are on the member that it has left. */
-async function exchangeSnapshots(job: Job, subject: Subject, item: TrashItem): Promise<void> {
-  const own = (await listPresent(job, snapshots)).filter(
+async function exchangeSnapshots(job: Job, subject: InstanceOrVolume, item: TrashItem): Promise<void> {
+  const own = (await listExistingObjects(job, snapshots)).filter(
     (one) => findSource(one)?.uid === subject.metadata.uid,
   );
   const find = (storedUID: string): Snapshot | undefined =>
@@ -159,14 +159,14 @@ async function exchangeSnapshots(job: Job, subject: Subject, item: TrashItem): P
 
 async function awaitFormerItem(
   job: Job,
-  { kind, metadata, status }: Subject,
+  { kind, metadata, status }: InstanceOrVolume,
 ): Promise<TrashItem | undefined> {
   const { from, id } = status?.swap ?? {};
   const holder = from === undefined ? undefined : await read(job.own, members, from);
   if (holder === undefined || isMemberOffline(holder)) return undefined;
   let found: TrashItem | undefined;
   await poll(job.own, formerItemMs, async () => {
-    found = (await listPresent(job, trashItems)).find(
+    found = (await listExistingObjects(job, trashItems)).find(
       ({ spec }) =>
         spec.group === id && spec.member === from && spec.of.kind === kind && spec.of.name === metadata.name,
     );

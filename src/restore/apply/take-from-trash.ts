@@ -13,18 +13,18 @@ import { findSource } from '../../api/storage/snapshot-source.ts';
 import type { StorageQuota } from '../../api/storage/trash-drops.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { isReady, listAll, poll, tryCreate, waitUntil, read } from '../client.ts';
+import { isReady, listAll, poll, dryRunCreate, waitUntil, read } from '../client.ts';
 import { findResource, selectKind } from '../kinds.ts';
 import {
   buildSnapshot,
   isInstance,
   type ClusterFacts,
   type PlannedDisk,
-  type Subject,
+  type InstanceOrVolume,
 } from '../plan/restore-plan.ts';
-import { listPresent, patchIfUnchanged, type Job, patch } from '../restore-job.ts';
-import { awaitFreeName, createFrom, createUnplaced, place } from './create-disks.ts';
-import { placementMs } from './deliver-disk.ts';
+import { listExistingObjects, patchIfUnchanged, type Job, patch } from '../restore-job.ts';
+import { awaitFreeName, createFromImage, createUnplacedInstance, placeRestoredInstance } from './create-disks.ts';
+import { placementTimeoutMs } from './deliver-disk.ts';
 
 type Kept = NonNullable<TrashItemSpec['snapshots']>[number];
 
@@ -32,7 +32,7 @@ const snapshotsMs = 10_000;
 const snapshotCount = 'count/snapshots.muster.dev';
 
 /** Checks that the requester may create the snapshots, because the controller recreates them with its own permissions. */
-export async function checkSnapshots(
+export async function checkSnapshotPermissions(
   job: Job,
   { spec }: TrashItem,
   { object }: PlannedDisk,
@@ -50,7 +50,7 @@ export async function checkSnapshots(
       throw new Error(
         `its ${kept.length} snapshots would exceed quota ${metadata.name}; delete some others first`,
       );
-  await tryCreate(job.user, snapshots, buildSnapshot(object, kept[0])).catch(ignoreReasons('AlreadyExists'));
+  await dryRunCreate(job.user, snapshots, buildSnapshot(object, kept[0])).catch(ignoreReasons('AlreadyExists'));
 }
 
 /**
@@ -60,33 +60,33 @@ export async function checkSnapshots(
 export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDisk): Promise<void> {
   const { object } = planned;
   const subject = isInstance(object)
-    ? await createUnplaced(job, object)
+    ? await createUnplacedInstance(job, object)
     : await createWaitingVolume(job, item, planned);
   const own = { ...job.own, namespace: item.metadata.namespace ?? '' };
   const nextDisk = nameDiskOf(subject);
   await job.report(`renaming the disk of ${object.metadata.name}`);
   await retryOnConflict(async () => {
-    const idle = await waitUntil(own, trashItems, item, ({ status }) => !status?.nextDisk, placementMs);
-    if (await isTaken(job, idle)) throw new Error(`another restore is taking ${item.metadata.name}`);
+    const idle = await waitUntil(own, trashItems, item, ({ status }) => !status?.nextDisk, placementTimeoutMs);
+    if (await isItemAlreadyRestored(job, idle)) throw new Error(`another restore is taking ${item.metadata.name}`);
     await patchIfUnchanged(own, trashItems, idle, { status: { nextDisk } });
   });
-  await waitUntil(own, trashItems, item, ({ status }) => status?.disk === nextDisk, placementMs);
+  await waitUntil(own, trashItems, item, ({ status }) => status?.disk === nextDisk, placementTimeoutMs);
   for (const kept of item.spec.snapshots ?? []) await recreateSnapshot(job, subject, kept);
   await awaitDisk(job, item, planned, subject);
 }
 
 /** Whether an earlier restore has renamed the disk for an object that still exists. */
-export async function isTaken({ own }: Job, { spec, status }: TrashItem): Promise<boolean> {
+export async function isItemAlreadyRestored({ own }: Job, { spec, status }: TrashItem): Promise<boolean> {
   if (status?.disk === undefined) return false;
-  const all = await listAll<Subject>(own, spec.of.kind === 'Instance' ? instances : storageVolumes);
+  const all = await listAll<InstanceOrVolume>(own, spec.of.kind === 'Instance' ? instances : storageVolumes);
   return all.some((one) => nameDiskOf(one) === status.disk);
 }
 
 /** Creates a volume from an Image that never arrives. While its member waits for that Image, it finds the renamed disk. */
-async function createWaitingVolume(job: Job, item: TrashItem, planned: PlannedDisk): Promise<Subject> {
-  const volume = await createFrom(job, planned, `restore-${job.restore.metadata.uid ?? ''}`);
-  const isPlaced = ({ status }: Subject): boolean => status?.member !== undefined;
-  const { status } = await waitUntil(job.own, findResource(volume), volume, isPlaced, placementMs);
+async function createWaitingVolume(job: Job, item: TrashItem, planned: PlannedDisk): Promise<InstanceOrVolume> {
+  const volume = await createFromImage(job, planned, `restore-${job.restore.metadata.uid ?? ''}`);
+  const isPlaced = ({ status }: InstanceOrVolume): boolean => status?.member !== undefined;
+  const { status } = await waitUntil(job.own, findResource(volume), volume, isPlaced, placementTimeoutMs);
   if ((item.spec.member ?? status?.member) !== status?.member)
     throw new Error(
       `its disk is on member ${item.spec.member ?? ''}, but an instance on ${status?.member ?? ''} uses that name; pass --as NAME`,
@@ -99,29 +99,29 @@ async function awaitDisk(
   job: Job,
   { spec: { member, inUseSince: diskSince } }: TrashItem,
   planned: PlannedDisk,
-  subject: Subject,
+  subject: InstanceOrVolume,
 ): Promise<void> {
   const { own } = job;
   if (isInstance(subject)) {
-    await place(job, planned, subject, { diskSince, ...(member !== undefined && { member, epoch: 1 }) });
-    await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementMs);
+    await placeRestoredInstance(job, planned, subject, { diskSince, ...(member !== undefined && { member, epoch: 1 }) });
+    await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementTimeoutMs);
   } else {
-    await waitUntil(own, storageVolumes, subject, isReady, placementMs);
+    await waitUntil(own, storageVolumes, subject, isReady, placementTimeoutMs);
     await patch(own, storageVolumes, subject, { status: { diskSince } });
   }
   await awaitSnapshots(job, subject);
 }
 
-export async function awaitSnapshots(job: Job, subject: Subject): Promise<void> {
+export async function awaitSnapshots(job: Job, subject: InstanceOrVolume): Promise<void> {
   const { own } = job;
   const isPending = (one: Snapshot): boolean =>
     findSource(one)?.uid === subject.metadata.uid &&
     !isReady(one) &&
     findCondition(one.status, readyCondition)?.reason !== 'Gone';
-  await poll(own, snapshotsMs, async () => !(await listPresent(job, snapshots)).some(isPending));
+  await poll(own, snapshotsMs, async () => !(await listExistingObjects(job, snapshots)).some(isPending));
 }
 
-export async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Promise<void> {
+export async function recreateSnapshot({ own }: Job, subject: InstanceOrVolume, kept: Kept): Promise<void> {
   const { apiVersion, kind, metadata } = subject;
   const plain = buildSnapshot(subject, kept);
   const namesake = await read(own, snapshots, plain.metadata.name);

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
-import { withOwnHardware } from '../../api/instance/machines.ts';
-import { withoutTakenAddresses } from '../../api/instance/without-history.ts';
+import { withPinnedHardwareVersion } from '../../api/instance/machines.ts';
+import { withoutTakenAddresses } from '../../api/instance/without-one-shot-requests.ts';
 
 export type GetProfile = (name: string) => Profile | undefined;
 
-export interface Adapted {
+export interface AdaptedSpec {
   readonly spec: InstanceSpec;
   readonly notes: readonly string[];
 }
@@ -19,7 +19,7 @@ export function changeDevices(
   getProfile: GetProfile,
   change: (device: InstanceDevice, name: string) => InstanceDevice,
 ): InstanceSpec {
-  const changed = [...expandPresent({ spec }, getProfile).devices].flatMap(([name, device]) => {
+  const changed = [...expandWithExistingProfiles({ spec }, getProfile).devices].flatMap(([name, device]) => {
     const next = change(structuredClone(device), name);
     return isDeepStrictEqual(next, device) ? [] : [[name, next] as const];
   });
@@ -29,17 +29,17 @@ export function changeDevices(
 }
 
 export function listVolumeNames(spec: InstanceSpec, getProfile: GetProfile): readonly string[] {
-  const { devices } = expandPresent({ spec }, getProfile);
+  const { devices } = expandWithExistingProfiles({ spec }, getProfile);
   return [...new Set([...devices.values()].flatMap(({ disk }) => disk?.volume ?? []))];
 }
 
 export function findRootPool(spec: InstanceSpec, getProfile: GetProfile): string | undefined {
-  const { devices } = expandPresent({ spec }, getProfile);
+  const { devices } = expandWithExistingProfiles({ spec }, getProfile);
   return [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk?.pool;
 }
 
 /** Adapts the spec of a copy that will exist beside its original, by dropping everything that only one of the two can have. */
-export function withoutClaims({ dnsAliases, ...spec }: InstanceSpec, getProfile: GetProfile): Adapted {
+export function withoutExclusiveResources({ dnsAliases, ...spec }: InstanceSpec, getProfile: GetProfile): AdaptedSpec {
   const notes = dnsAliases === undefined ? [] : ['its DNS aliases stay with the original'];
   const adapted = changeDevices(spec, getProfile, (device, name) => {
     if (isExclusive(device, spec)) {
@@ -80,7 +80,7 @@ export function withHwaddrs(
 }
 
 /** Drops the addresses that one of `others` has reserved since the backup. */
-export function withoutTaken(spec: InstanceSpec, others: readonly Instance[]): Adapted {
+export function dropConflictingAddresses(spec: InstanceSpec, others: readonly Instance[]): AdaptedSpec {
   const free = withoutTakenAddresses(
     spec,
     others.map((other) => other.spec),
@@ -108,7 +108,7 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
   );
   const { cpuSet: _cpuSet, hugePages: _hugePages, ...shared } = resources;
   const { idmapSize, secureBoot } = security;
-  const { hardwareVersion, guestOS } = withOwnHardware(whole);
+  const { hardwareVersion, guestOS } = withPinnedHardwareVersion(whole);
   const { drillCommand } = whole.backup ?? {};
   return {
     type,

@@ -3,11 +3,11 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import {
   type StorageQuota,
-  chooseDrops,
-  listDroppable,
+  chooseTrashItemsToEvict,
+  listEvictableTrashItems,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
-import { isOnline, listFreeBytes, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+import { isOnline, listFreeBytes, type RestorePlanFacts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
 
 /** The space that a member's image store keeps free for the database. */
 const keptFreeBytes = 512 * 1024 ** 2;
@@ -21,7 +21,7 @@ const sizeOf = ({ item }: Pick<PlannedDisk, 'item'>): number => item?.sizeBytes 
  * `stagingBytes` is the free space in the data directory of each online member.
  */
 export function checkSpace(
-  facts: Pick<Facts, 'members' | 'pools'>,
+  facts: Pick<RestorePlanFacts, 'members' | 'pools'>,
   plan: Pick<RestorePlan, 'images' | 'instances' | 'volumes'>,
   stagingBytes: ReadonlyMap<string, number>,
   trash: { readonly items: readonly TrashItem[]; readonly quotas: readonly StorageQuota[] } = {
@@ -36,7 +36,7 @@ export function checkSpace(
     const free = new Map(
       [...unused].map(([name, bytes]) => [
         name,
-        bytes + sumItemBytes(listDroppable(trash.items, pool, name)),
+        bytes + sumItemBytes(listEvictableTrashItems(trash.items, pool, name)),
       ]),
     );
     const isShared = isSharedDriver(
@@ -58,7 +58,7 @@ export function checkSpace(
       // A member that the scheduler chooses later drops items by itself, once it runs out of space.
       const on = member ?? (isShared || free.size === 1 ? [...free.keys()][0] : undefined);
       const lackBytes = neededBytes - (unused.get(on ?? '') ?? Infinity);
-      for (const item of chooseDrops(listDroppable(trash.items, pool, on), lackBytes, trash.quotas))
+      for (const item of chooseTrashItemsToEvict(listEvictableTrashItems(trash.items, pool, on), lackBytes, trash.quotas))
         drops.add(item);
     }
     const totalBytes = isShared ? Math.max(...free.values()) : sum(free.values());

@@ -3,19 +3,19 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
-import { referToTarget } from '../../api/operation.ts';
-import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { buildTargetReference } from '../../api/operation.ts';
+import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { readManifest } from '../../api/storage/trash.ts';
 import { findObject } from '../kinds.ts';
 import { type Item, unknownDigest } from '../sources/read-contents.ts';
 import { listVolumeNames } from './adapt-spec.ts';
-import { type Pairing, canHandOver, findSwapObstacle, isElsewhere } from './plan-renames.ts';
+import { type DiskAndTrashItem, canRenameFromTrash, findSwapObstacle, isItemOnOtherMember } from './plan-renames.ts';
 import { planRestore } from './plan-restore.ts';
-import { type Facts, type PlannedDisk, type RestorePlan, type Subject, isInstance } from './restore-plan.ts';
+import { type RestorePlanFacts, type PlannedDisk, type RestorePlan, type InstanceOrVolume, isInstance } from './restore-plan.ts';
 
 /** Plans the restore of TrashItems. The maps are keyed by the uid of the object that had the disk. */
 export function planFromTrash(
-  cluster: Omit<Facts, 'contents'>,
+  cluster: Omit<RestorePlanFacts, 'contents'>,
   items: ReadonlyMap<string, TrashItem>,
   measured: ReadonlyMap<string, Partial<Item>>,
   snapshots: readonly Snapshot[],
@@ -28,7 +28,7 @@ export function planFromTrash(
       return { ...item.spec.of, uid, digest: unknownDigest, sizeBytes: 0, type, ...measured.get(uid) };
     }),
   };
-  const pair = (planned: PlannedDisk): Pairing => ({
+  const pair = (planned: PlannedDisk): DiskAndTrashItem => ({
     planned,
     item: items.get(planned.original.metadata.uid ?? '') as TrashItem,
   }); // each original is an item's manifest
@@ -43,9 +43,9 @@ export function planFromTrash(
     obstacle === undefined
       ? overwritten.map(describeSwap)
       : [`the disks are copied instead of swapped, because ${obstacle}`];
-  const choose = <T extends Subject>(planned: PlannedDisk<T>): PlannedDisk<T> => {
+  const choose = <T extends InstanceOrVolume>(planned: PlannedDisk<T>): PlannedDisk<T> => {
     const { item } = pair(planned);
-    if (planned.existing === undefined ? canHandOver({ planned, item }, cluster) : obstacle === undefined)
+    if (planned.existing === undefined ? canRenameFromTrash({ planned, item }, cluster) : obstacle === undefined)
       return { ...planned, item: undefined, trashItem: item };
     if (item.spec.snapshots?.[0] !== undefined)
       notes.push(`the snapshots of ${item.spec.of.name} stay in trash item ${item.metadata.name}`);
@@ -69,7 +69,7 @@ export function planFromTrash(
 /** Returns a volume that an instance restored beside its running namesake would share with it unasked. Two databases would corrupt it. */
 function findVolumeOfOriginal(
   { object, original }: PlannedDisk<Instance>,
-  { present, request }: Omit<Facts, 'contents'>,
+  { present, request }: Omit<RestorePlanFacts, 'contents'>,
 ): string | undefined {
   const namesake = findObject(present, instances, original.metadata.name);
   if (request.trashItem?.withVolumes !== true || object.metadata.name === original.metadata.name)
@@ -80,9 +80,9 @@ function findVolumeOfOriginal(
   return listVolumes(object).find((name) => listVolumes(namesake).includes(name));
 }
 
-function describeSwap(pairing: Pairing): string {
-  const name = nameSource(referToTarget(pairing.planned.object));
-  return isElsewhere(pairing)
+function describeSwap(pairing: DiskAndTrashItem): string {
+  const name = describeSnapshotSource(buildTargetReference(pairing.planned.object));
+  return isItemOnOtherMember(pairing)
     ? `${name} is now on member ${pairing.item.spec.member ?? ''}, and its former disk is in the trash with its snapshots`
     : `the former disk of ${name} is in the trash`;
 }

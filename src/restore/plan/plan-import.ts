@@ -1,7 +1,7 @@
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
-import { carryMarks } from '../../api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import {
-  fitExpiry,
+  dropPastExpiry,
   snapshotEntry,
   specForImport,
   volumeSpecForImport,
@@ -13,16 +13,16 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes, storagePools } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { unacceptedAnnotation } from '../../api/instance/awaited-grant.ts';
-import { withoutHistory } from '../../api/instance/without-history.ts';
+import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
+import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requests.ts';
 import { buildNewVolume } from '../../api/storage/new-volume.ts';
 import { systemClock } from '../../base/clock.ts';
-import { listAll, read, tryCreate, type Client } from '../client.ts';
+import { listAll, read, dryRunCreate, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import { withoutTaken, type Adapted } from './adapt-spec.ts';
-import { buildSnapshot, isInstance, withImage, type Subject } from './restore-plan.ts';
+import { dropConflictingAddresses, type AdaptedSpec } from './adapt-spec.ts';
+import { buildSnapshot, isInstance, withImage, type InstanceOrVolume } from './restore-plan.ts';
 
-export interface ImportOrder {
+export interface ImportRequest {
   readonly kind: SnapshotOf['kind'];
   /** The name of the new instance or volume. The default is the name in the file. */
   readonly name?: string | undefined;
@@ -42,7 +42,7 @@ export interface ImportOrder {
 export interface ImportPlan {
   readonly index: ExportIndex;
   /** The instance or volume to create. It does not refer to its Image yet. */
-  readonly subject: Subject;
+  readonly subject: InstanceOrVolume;
   /** The member that the instance or volume must be on, if one is named. */
   readonly member: string | undefined;
   /** The snapshots, by the name of their entry in the export. They do not refer to their Images yet. */
@@ -56,7 +56,7 @@ export interface ImportPlan {
 /** Decides what an import creates, and has the API check that in a dry run. */
 export async function planImport(
   client: Client,
-  order: ImportOrder,
+  order: ImportRequest,
   given: ExportIndex,
 ): Promise<ImportPlan> {
   const renamed =
@@ -65,10 +65,10 @@ export async function planImport(
     given.instance && renamed ? { ...given, instance: { ...given.instance, spec: renamed.spec } } : given;
   const drafted = await (order.kind === 'Instance' ? draftInstance : draftVolume)(client, order, index);
   const { subject } = drafted;
-  const admitted = await tryCreate(client, findResource(subject), withImage(subject, 'import'));
+  const admitted = await dryRunCreate(client, findResource(subject), withImage(subject, 'import'));
   const notes = [...drafted.notes];
   const planned = index.snapshots.map((one) => {
-    const { expiresAt, note } = fitExpiry(one.name, one.expiresAt, systemClock.now());
+    const { expiresAt, note } = dropPastExpiry(one.name, one.expiresAt, systemClock.now());
     if (note !== undefined) notes.push(note);
     const snapshot = buildSnapshot(subject, { ...one, expiresAt });
     return [
@@ -81,7 +81,7 @@ export async function planImport(
   });
   // Ignore `AlreadyExists`: the snapshots of a deleted object with this name may be gone by the end of the upload.
   for (const [, first] of planned.slice(0, 1))
-    await tryCreate(client, snapshots, { ...first, spec: { ...first.spec, image: 'import' } }).catch(
+    await dryRunCreate(client, snapshots, { ...first, spec: { ...first.spec, image: 'import' } }).catch(
       ignoreReasons('AlreadyExists'),
     );
   return {
@@ -98,7 +98,7 @@ export async function planImport(
  * Keeps the hardware version of the dry run. A VM from another system is new, but would count as an old Muster VM once it
  * refers to its uploaded disk.
  */
-function withHardwareOf(admitted: Subject, subject: Subject): Subject {
+function withHardwareOf(admitted: InstanceOrVolume, subject: InstanceOrVolume): InstanceOrVolume {
   if (!isInstance(admitted) || !isInstance(subject)) return subject;
   const { hardwareVersion } = admitted.spec;
   return hardwareVersion === undefined ? subject : { ...subject, spec: { ...subject.spec, hardwareVersion } };
@@ -108,7 +108,7 @@ type Draft = Pick<ImportPlan, 'member' | 'notes' | 'subject'>;
 
 async function draftInstance(
   client: Client,
-  order: ImportOrder,
+  order: ImportRequest,
   { instance, volumes = [] }: ExportIndex,
 ): Promise<Draft> {
   if (instance === undefined) throw apiError('BadRequest', 'the file contains a volume, not an instance');
@@ -119,9 +119,9 @@ async function draftInstance(
     : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
-  const { labels, annotations } = carryMarks(instance);
+  const { labels, annotations } = copyLabelsAndAnnotations(instance);
   const doubt =
-    instance.annotations?.[unacceptedAnnotation] === undefined ? {} : { [unacceptedAnnotation]: 'true' };
+    instance.annotations?.[unacceptedSettingsAnnotation] === undefined ? {} : { [unacceptedSettingsAnnotation]: 'true' };
   const metadata = { name, namespace: client.namespace, labels, annotations: { ...annotations, ...doubt } };
   const subject = {
     apiVersion,
@@ -146,7 +146,7 @@ async function locateVolumes(client: Client, { devices = {} }: InstanceSpec): Pr
 async function withRootPool(
   client: Client,
   spec: InstanceSpec,
-  { pool, isAtomic }: ImportOrder,
+  { pool, isAtomic }: ImportRequest,
 ): Promise<InstanceSpec> {
   const [name = 'root', root] =
     Object.entries(spec.devices ?? {}).find(([, { disk }]) => disk?.path === '/') ?? [];
@@ -165,8 +165,8 @@ async function withRootPool(
  * Drops one-shot requests such as `renamedFrom`, which would act on an unrelated object that has the same name in this
  * cluster.
  */
-function withoutRequests(wanted: InstanceSpec): Adapted {
-  const spec = withoutHistory(wanted);
+function withoutRequests(wanted: InstanceSpec): AdaptedSpec {
+  const spec = withoutOneShotRequests(wanted);
   const dropped = Object.keys(wanted).filter((field) => !(field in spec));
   return {
     spec,
@@ -174,7 +174,7 @@ function withoutRequests(wanted: InstanceSpec): Adapted {
   };
 }
 
-async function draftVolume(client: Client, order: ImportOrder, { volume }: ExportIndex): Promise<Draft> {
+async function draftVolume(client: Client, order: ImportRequest, { volume }: ExportIndex): Promise<Draft> {
   if (volume === undefined) throw apiError('BadRequest', 'the file contains an instance, not a volume');
   const { namespace } = client;
   const { name = volume.name, pool = volume.spec.pool, target: member } = order;
@@ -182,20 +182,20 @@ async function draftVolume(client: Client, order: ImportOrder, { volume }: Expor
   const items = await listAll(client, storageVolumes, { namespace });
   const subject = buildNewVolume({ name, namespace }, spec, member, items);
   if (typeof subject === 'string') throw apiError('AlreadyExists', subject);
-  const metadata = { ...subject.metadata, ...carryMarks(volume) };
+  const metadata = { ...subject.metadata, ...copyLabelsAndAnnotations(volume) };
   return { subject: { ...subject, metadata }, member, notes: [] };
 }
 
 async function draftVolumes(
   client: Client,
-  order: ImportOrder,
+  order: ImportRequest,
   exported: readonly ExportedVolume[],
 ): Promise<readonly StorageVolume[]> {
   const { apiVersion, kind } = storageVolumes;
   const volumes = exported.map(({ name, spec, ...marks }) => ({
     apiVersion,
     kind,
-    metadata: { name, namespace: client.namespace, ...carryMarks(marks) },
+    metadata: { name, namespace: client.namespace, ...copyLabelsAndAnnotations(marks) },
     spec: { ...volumeSpecForImport(spec), pool: order.pool ?? spec.pool },
   }));
   for (const volume of volumes) {
@@ -205,7 +205,7 @@ async function draftVolumes(
         'AlreadyExists',
         `volume "${name}" already exists; import the instance under another name`,
       );
-    await tryCreate(client, storageVolumes, volume);
+    await dryRunCreate(client, storageVolumes, volume);
   }
   return volumes;
 }
@@ -219,7 +219,7 @@ export async function requireFreeName(client: Client, name: string): Promise<voi
 export async function withFreeAddresses(
   client: Pick<Client, 'clusterApi' | 'namespace' | 'signal'>,
   spec: InstanceSpec,
-): Promise<Adapted> {
+): Promise<AdaptedSpec> {
   const list = (scope: object) => listAll(client, instances, scope).catch(ignoreReasons('Forbidden'));
-  return withoutTaken(spec, (await list({})) ?? (await list({ namespace: client.namespace })) ?? []);
+  return dropConflictingAddresses(spec, (await list({})) ?? (await list({ namespace: client.namespace })) ?? []);
 }

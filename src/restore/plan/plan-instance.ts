@@ -7,14 +7,14 @@ import { instances, instanceSets, profiles } from '../../api/generated/resources
 import { identityOf, findByIdentity } from '../../api/identity.ts';
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { listBootDependencies } from '../../api/instance/boot-dependencies.ts';
-import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
+import { findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
-import { withOwnHardware } from '../../api/instance/machines.ts';
-import { withoutHistory } from '../../api/instance/without-history.ts';
+import { withPinnedHardwareVersion } from '../../api/instance/machines.ts';
+import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requests.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
@@ -25,18 +25,18 @@ import {
   isolateSpec,
   listVolumeNames,
   withHwaddrs,
-  withoutClaims,
-  withoutTaken,
-  type Adapted,
+  withoutExclusiveResources,
+  dropConflictingAddresses,
+  type AdaptedSpec,
   type GetProfile,
 } from './adapt-spec.ts';
 import { buildRestoredDiskMetadata } from './restored-metadata.ts';
 import type { VolumePlanner } from './plan-volumes.ts';
-import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
-import { dropMissing, indexTargets, listRequired } from './restore-references.ts';
+import { findItem, type RestorePlanFacts, type PlannedDisk } from './restore-plan.ts';
+import { dropDanglingReferences, indexReferenceTargets, listMissingDependencies } from './restore-references.ts';
 
 interface Setting {
-  readonly facts: Facts;
+  readonly facts: RestorePlanFacts;
   /** The objects in the target namespace, and those that the restore creates before its instances. */
   readonly available: readonly KubernetesObject[];
   readonly volumes: VolumePlanner;
@@ -46,14 +46,14 @@ interface Setting {
 export function planInstance(
   { facts, available, volumes }: Setting,
   original: Instance,
-): PlannedDisk<Instance> & Pick<Adapted, 'notes'> {
+): PlannedDisk<Instance> & Pick<AdaptedSpec, 'notes'> {
   const { to = {} } = facts.request;
   const name = to.name ?? original.metadata.name;
   const existing = findObject(facts.present, instances, name);
   // Reject an instance that is being renamed. Its new name would otherwise be reported as a second instance that uses
   // its volumes.
   if (existing?.status?.renamedTo !== undefined)
-    throw new Error(`instance ${name} is claimed by ${findClaim(existing)?.holder ?? ''}`);
+    throw new Error(`instance ${name} is claimed by ${findDisruptionClaim(existing)?.holder ?? ''}`);
   const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);
   const adapted = adaptIdentity(facts, original, name, getProfile);
   const placed =
@@ -76,7 +76,7 @@ export function planInstance(
   const pool = findRootPool(spec, getProfile);
   if (pool === undefined)
     throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
-  const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
+  const metadata = buildMetadata(facts, original, name, expandWithExistingProfiles({ spec }, getProfile).cloudInit);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
   if (hwaddrs.size > 0 && hasFeature(facts, 'keptMacAddresses'))
     metadata.annotations = {
@@ -94,7 +94,7 @@ export function planInstance(
   return { object, original, item: findItem(facts, original), existing, pool, member, notes };
 }
 
-function adaptIdentity(facts: Facts, original: Instance, name: string, getProfile: GetProfile): Adapted {
+function adaptIdentity(facts: RestorePlanFacts, original: Instance, name: string, getProfile: GetProfile): AdaptedSpec {
   if (facts.request.isolated === true) {
     const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
     const { mustSurvive: _declared, ...spec } = isolateSpec(
@@ -109,8 +109,8 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   }
   // A request that an instance has from its creation counts as done. Without it, the unchanged manifest would erase the disk.
   const { rebuild, restore } = name === original.metadata.name ? original.spec : {};
-  const spec = withOwnHardware({
-    ...withoutHistory(original.spec),
+  const spec = withPinnedHardwareVersion({
+    ...withoutOneShotRequests(original.spec),
     ...(rebuild !== undefined && { rebuild }),
     ...(restore && { restore }),
   });
@@ -122,11 +122,11 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   const living = findByIdentity(neighbors, identityOf(original.metadata));
   const isBeside =
     living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
-  if (isBeside) return withoutClaims(spec, getProfile);
+  if (isBeside) return withoutExclusiveResources(spec, getProfile);
   // Members of an earlier release ignore the annotation, and need the addresses in the spec.
-  if (hasFeature(facts, 'keptMacAddresses')) return withoutTaken(spec, others);
+  if (hasFeature(facts, 'keptMacAddresses')) return dropConflictingAddresses(spec, others);
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
-  const free = withoutTaken(withHwaddrs(spec, getProfile, hwaddrs), others);
+  const free = dropConflictingAddresses(withHwaddrs(spec, getProfile, hwaddrs), others);
   const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';
   return isDeepStrictEqual(Object.keys(free.spec.devices ?? {}), Object.keys(spec.devices ?? {}))
     ? free
@@ -138,7 +138,7 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
  * configuration and its DHCP lease depend on them.
  */
 function chooseHwaddrs(
-  facts: Facts,
+  facts: RestorePlanFacts,
   { metadata, spec }: Instance,
   name: string,
   getProfile: GetProfile,
@@ -151,22 +151,22 @@ function chooseHwaddrs(
         (one.spec.devices?.[device]?.nic?.hwaddr ?? findDefaultHwaddr(one.metadata, device)) === hwaddr,
     );
   return new Map(
-    [...expandPresent({ spec }, getProfile).devices]
+    [...expandWithExistingProfiles({ spec }, getProfile).devices]
       .filter(([, { nic }]) => nic !== undefined && nic.hwaddr === undefined)
       .map(([device]) => [device, findDefaultHwaddr(metadata, device)] as const)
       .filter((entry) => !isTaken(entry)),
   );
 }
 
-function noteSubvolumes({ contents, pools }: Facts, original: Instance, to: string): readonly string[] {
+function noteSubvolumes({ contents, pools }: RestorePlanFacts, original: Instance, to: string): readonly string[] {
   const getProfile: GetProfile = (name) => findObject(contents.objects, profiles, name);
   const getPool = (name: string | undefined) => pools.find(({ metadata }) => metadata.name === name);
   const loss = findSubvolumeLoss(getPool(findRootPool(original.spec, getProfile)), getPool(to));
-  return loss !== undefined && expandPresent(original, getProfile).security.nesting === true ? [loss] : [];
+  return loss !== undefined && expandWithExistingProfiles(original, getProfile).security.nesting === true ? [loss] : [];
 }
 
 function noteNamesake(
-  { request }: Facts,
+  { request }: RestorePlanFacts,
   { metadata }: Instance,
   existing: Instance | undefined,
 ): readonly string[] {
@@ -178,7 +178,7 @@ function noteNamesake(
 }
 
 function noteOwner(
-  { contents, present, request }: Facts,
+  { contents, present, request }: RestorePlanFacts,
   original: Instance,
   name: string,
 ): readonly string[] {
@@ -194,12 +194,12 @@ function noteOwner(
     : [`it runs by itself until a set ${owner} has a replica of that name, which then adopts it`];
 }
 
-function place(facts: Facts, instance: Instance): Adapted {
+function place(facts: RestorePlanFacts, instance: Instance): AdaptedSpec {
   const { contents, present, request } = facts;
   const { member } = request.to ?? {};
   const spec = { ...instance.spec, ...(member !== undefined && { placement: { member } }) };
   const coming = request.of.kind === 'Namespace' ? contents.objects : [];
-  const { object, notes } = dropMissing({ ...instance, spec }, indexTargets(facts, [...present, ...coming]));
+  const { object, notes } = dropDanglingReferences({ ...instance, spec }, indexReferenceTargets(facts, [...present, ...coming]));
   return { spec: object.spec, notes };
 }
 
@@ -208,21 +208,21 @@ function place(facts: Facts, instance: Instance): Adapted {
  * instance or put its disk at risk.
  */
 function keepFixed(
-  { keepsSpec, request }: Facts,
+  { keepsSpec, request }: RestorePlanFacts,
   spec: InstanceSpec,
   existing: Instance,
   getProfile: GetProfile,
-): Adapted {
+): AdaptedSpec {
   const fail = (cause: string): never => {
     throw new Error(
       `instance ${existing.metadata.name} cannot be overwritten: ${cause}; delete it, or pass --as NEW`,
     );
   };
   const [before, after] = [existing.spec, spec].map(
-    (one) => expandPresent({ spec: one }, getProfile).security,
+    (one) => expandWithExistingProfiles({ spec: one }, getProfile).security,
   );
-  const claim = findClaim(existing);
-  if (claim !== undefined && isFinalClaim(claim))
+  const claim = findDisruptionClaim(existing);
+  if (claim !== undefined && claimRemovesInstance(claim))
     throw new Error(`instance ${existing.metadata.name} is claimed by ${claim.holder}`);
   if (existing.status?.imageDigest === undefined && findOwningSet(existing) !== undefined)
     throw new Error(
@@ -253,12 +253,12 @@ function keepFixed(
 }
 
 function checkReferences(
-  facts: Facts,
+  facts: RestorePlanFacts,
   name: string,
   spec: InstanceSpec,
   available: readonly KubernetesObject[],
 ): void {
-  const expanded = expandPresent({ spec }, (profile) => findObject(available, profiles, profile));
+  const expanded = expandWithExistingProfiles({ spec }, (profile) => findObject(available, profiles, profile));
   const { namespace, request } = facts;
   const whole = {
     ...spec,
@@ -267,14 +267,14 @@ function checkReferences(
     devices: Object.fromEntries(expanded.devices),
   };
   const instance = { kind: instances.kind, metadata: { namespace }, spec: whole };
-  const missing = listRequired(instance, indexTargets(facts, available));
+  const missing = listMissingDependencies(instance, indexReferenceTargets(facts, available));
   if (missing.length > 0)
     throw new Error(
       `instance ${name} needs what namespace ${namespace} lacks: ${missing.join(', ')}; create that first${request.trashItem === undefined ? ', or restore the whole namespace' : ''}`,
     );
 }
 
-function buildMetadata(facts: Facts, original: Instance, name: string, cloudInit: object): ObjectMeta {
+function buildMetadata(facts: RestorePlanFacts, original: Instance, name: string, cloudInit: object): ObjectMeta {
   const { request, namespace } = facts;
   const { labels: carried = {}, annotations } = buildRestoredDiskMetadata(facts, original, name);
   // It gets this label last, because its set would adopt it at once.

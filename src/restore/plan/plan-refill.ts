@@ -10,23 +10,23 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { findObject } from '../kinds.ts';
-import { isInstance, type Facts, type Subject } from './restore-plan.ts';
+import { isInstance, type RestorePlanFacts, type InstanceOrVolume } from './restore-plan.ts';
 
-export interface RefillFacts extends Pick<Facts, 'members' | 'pools'> {
-  readonly disks: readonly Subject[];
+export interface RefillFacts extends Pick<RestorePlanFacts, 'members' | 'pools'> {
+  readonly disks: readonly InstanceOrVolume[];
   readonly restores: readonly BackupRestore[];
 }
 
 /** Returns the shared pools to recreate first. Throws if the request does not fit the cluster. */
 export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts): readonly StoragePool[] {
-  // Validate the replacements only in the first attempt. Later, `planOffer` checks the members for each disk.
+  // Validate the replacements only in the first attempt. Later, `planBackupOfferToMember` checks the members for each disk.
   for (const [lost, target] of Object.entries(status?.phase === undefined ? (spec.replace ?? {}) : {})) {
     if (!isKnown(lost, facts))
       throw new Error(
         `${lost} cannot be replaced: it is not a member, and no instance or volume is assigned to it`,
       );
     if (!isLost(facts.members, lost)) throw new Error(`${lost} is online, so its instances are not lost`);
-    if (!isUp(facts.members, target))
+    if (!isOnlineOrEvacuated(facts.members, target))
       throw new Error(`${target} cannot replace ${lost}: it does not exist, is not online, or is a witness`);
   }
   return (spec.newPools ?? []).flatMap((name) => {
@@ -34,7 +34,7 @@ export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts):
     if (pool === undefined || !isSharedDriver(pool.spec.driver))
       throw new Error(`there is no shared pool ${name}; a new host creates its local pools automatically`);
     const parts = pool.status?.members ?? [];
-    return parts.some((part) => part.state === 'Created' && isUp(facts.members, part.name)) ? [] : [pool];
+    return parts.some((part) => part.state === 'Created' && isOnlineOrEvacuated(facts.members, part.name)) ? [] : [pool];
   });
 }
 
@@ -59,7 +59,7 @@ function isLost(all: readonly Member[], name: string): boolean {
 }
 
 /** Whether the member can take disks. Unlike `isOnline`, this includes an evacuated member. */
-export function isUp(all: readonly Member[], name: string): boolean {
+export function isOnlineOrEvacuated(all: readonly Member[], name: string): boolean {
   const { status } = findObject(withoutWitnesses(all), members, name) ?? {};
   return status?.id !== undefined && isTrue(status, 'Online');
 }
@@ -85,17 +85,17 @@ export function findConflicts(
 }
 
 /** Returns the changes that offer the backup to the disk's member, or to the member that replaces it. */
-export function planOffer(
+export function planBackupOfferToMember(
   restore: BackupRestoreSpec,
   digest: string,
-  disk: Subject,
+  disk: InstanceOrVolume,
   all: readonly Member[],
 ): { readonly spec?: object | undefined; readonly status: object } {
   const { member: former = '', epoch = 0 } = disk.status ?? {};
   const member = new Map(Object.entries(restore.replace ?? {})).get(former) ?? former;
   if (member !== former && !isLost(all, former))
     throw new Error(`${former} is online again, so it is not replaced`);
-  if (!isUp(all, member))
+  if (!isOnlineOrEvacuated(all, member))
     throw new Error(
       `its member ${member} does not exist or is offline, or is a witness: join a host under that name, or pass --replace ${former}=MEMBER`,
     );

@@ -1,7 +1,7 @@
 // Decides whether objects can have the disks of TrashItems by a rename. A disk then stays in its pool and on its member.
-import { isInGroups } from '../../api/access/restriction.ts';
+import { isMemberInGroups } from '../../api/access/restriction.ts';
 import { resourceQuotas } from '../../api/builtin.ts';
-import { hasOwner } from '../../api/capture/build-capture.ts';
+import { isManagedSnapshot } from '../../api/capture/build-capture.ts';
 import { describeMissingFeature, hasFeature } from '../../api/cluster/features.ts';
 import { instanceType } from '../../api/defaults.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
@@ -14,7 +14,7 @@ import {
 } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { restrictionName } from '../../api/names.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
@@ -22,25 +22,25 @@ import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
-import { listAffected } from './list-affected.ts';
+import { listInstancesToStop } from './list-instances-to-stop.ts';
 import {
   type ClusterFacts,
   type PlannedDisk,
   type RestorePlan,
-  type Subject,
+  type InstanceOrVolume,
   isInstance,
   isOnline,
 } from './restore-plan.ts';
 
 const maxNamesBytes = 235;
 
-export interface Pairing {
+export interface DiskAndTrashItem {
   readonly planned: PlannedDisk;
   readonly item: TrashItem;
 }
 
 /** For an object that the restore creates. */
-export function canHandOver({ planned, item }: Pairing, facts: ClusterFacts): boolean {
+export function canRenameFromTrash({ planned, item }: DiskAndTrashItem, facts: ClusterFacts): boolean {
   const { member } = item.spec;
   if (findIncompatibility(planned.object, { planned, item }, facts) !== undefined) return false;
   return member === undefined || (mayUse(member, facts) && (planned.member ?? member) === member);
@@ -48,7 +48,7 @@ export function canHandOver({ planned, item }: Pairing, facts: ClusterFacts): bo
 
 /** For the objects that the restore overwrites. Returns why their disks have to be copied instead. */
 export function findSwapObstacle(
-  pairings: readonly Pairing[],
+  pairings: readonly DiskAndTrashItem[],
   plan: RestorePlan,
   facts: ClusterFacts,
   present: readonly Snapshot[],
@@ -58,10 +58,10 @@ export function findSwapObstacle(
     const { object, existing = object } = pairing.planned;
     const { reason, pool } = pairing.item.spec;
     const hasSnapshots = present.some(
-      (one) => findSource(one)?.uid === existing.metadata.uid && !hasOwner(one.metadata),
+      (one) => findSource(one)?.uid === existing.metadata.uid && !isManagedSnapshot(one.metadata),
     );
     // CephFS keeps snapshots inside their volume.
-    const losesSnapshots = isElsewhere(pairing)
+    const losesSnapshots = isItemOnOtherMember(pairing)
       ? ['Rebuilt', 'Restored'].includes(reason)
       : !poolHas(findObject(facts.pools, storagePools, pool), 'separateSnapshots');
     const problem =
@@ -70,18 +70,18 @@ export function findSwapObstacle(
       (hasSnapshots && losesSnapshots ? `${object.metadata.name} would lose its snapshots` : undefined);
     if (problem !== undefined) return problem;
   }
-  const member = pairings.find(isElsewhere)?.item.spec.member;
+  const member = pairings.find(isItemOnOtherMember)?.item.spec.member;
   return member && findRelocationObstacle(member, pairings, plan, facts);
 }
 
-export function isElsewhere({ planned, item: { spec } }: Pairing): boolean {
+export function isItemOnOtherMember({ planned, item: { spec } }: DiskAndTrashItem): boolean {
   return spec.member !== undefined && spec.member !== planned.existing?.status?.member;
 }
 
 /** The objects go to the member of their items, so nothing may tie them to another. */
 function findRelocationObstacle(
   member: string,
-  pairings: readonly Pairing[],
+  pairings: readonly DiskAndTrashItem[],
   plan: RestorePlan,
   facts: ClusterFacts,
 ): string | undefined {
@@ -100,13 +100,13 @@ function findRelocationObstacle(
     );
   };
   const holder = facts.members.find(({ metadata }) => metadata.name === member);
-  const tied = [...listAffected(facts.present, plan), ...plan.instances.map(({ object }) => object)].find(
+  const tied = [...listInstancesToStop(facts.present, plan), ...plan.instances.map(({ object }) => object)].find(
     ({ metadata, spec }) => {
       const { member: pin = member, clusterGroup } = spec.placement ?? {};
       return (
         !follows(instances.kind, metadata.name) ||
         pin !== member ||
-        !isInGroups(holder, clusterGroup === undefined ? undefined : [clusterGroup]) ||
+        !isMemberInGroups(holder, clusterGroup === undefined ? undefined : [clusterGroup]) ||
         !listVolumeNames(spec, (name) => findObject(facts.present, profiles, name)).every(isFree)
       );
     },
@@ -118,14 +118,14 @@ function findRelocationObstacle(
 }
 
 function findIncompatibility(
-  object: Subject,
-  { planned, item: { spec } }: Pairing,
+  object: InstanceOrVolume,
+  { planned, item: { spec } }: DiskAndTrashItem,
   { namespace, present }: ClusterFacts,
 ): string | undefined {
   const { name } = object.metadata;
   if (planned.pool !== spec.pool) return `${name} is in another pool than the item`;
   const { size } = isInstance(object)
-    ? (findRootDisk(expandPresent(object, (one) => findObject(present, profiles, one)).devices) ?? {})
+    ? (findRootDisk(expandWithExistingProfiles(object, (one) => findObject(present, profiles, one)).devices) ?? {})
     : object.spec;
   // A quota counts the size in the spec, so the disk must not be larger than that.
   if (
@@ -143,11 +143,11 @@ function findIncompatibility(
 }
 
 /** The size of a VM's disk is no limit of its volume, so the item has it only in its manifest. */
-function readDeclaredBytes(original: Subject, present: ClusterFacts['present']): number {
+function readDeclaredBytes(original: InstanceOrVolume, present: ClusterFacts['present']): number {
   if (!isInstance(original) || instanceType(original.spec) === 'container') return Infinity;
   // A profile may have had a larger size, which a quota must not lose sight of.
   const hasQuota = selectKind(present, resourceQuotas).length > 0;
-  const { devices } = expandPresent(original, (one) =>
+  const { devices } = expandWithExistingProfiles(original, (one) =>
     hasQuota ? undefined : findObject(present, profiles, one),
   );
   const { size } = findRootDisk(devices) ?? {};
@@ -158,6 +158,6 @@ function mayUse(member: string, facts: ClusterFacts): boolean {
   const holder = facts.members.find(({ metadata }) => metadata.name === member);
   return (
     isOnline(facts, member) &&
-    isInGroups(holder, findObject(facts.present, restrictions, restrictionName)?.spec.clusterGroups)
+    isMemberInGroups(holder, findObject(facts.present, restrictions, restrictionName)?.spec.clusterGroups)
   );
 }

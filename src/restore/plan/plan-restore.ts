@@ -11,28 +11,28 @@ import {
   storageVolumes,
   instanceSets,
 } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { keepTemplateHashes } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultProfile, systemNamespace } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { findObject, kindsAfterDisks, kindsBeforeDisks, selectKind } from '../kinds.ts';
-import { describeOf, type Item } from '../sources/read-contents.ts';
+import { describeRestoreSubject, type Item } from '../sources/read-contents.ts';
 import { selectRestoredMetadata, buildRestoredObject } from './restored-metadata.ts';
 import { planInstance } from './plan-instance.ts';
 import { VolumePlanner } from './plan-volumes.ts';
 import {
   findItem,
   isOnline,
-  type Facts,
+  type RestorePlanFacts,
   type PlannedDisk,
   type PlannedImage,
   type RestorePlan,
 } from './restore-plan.ts';
-import { dropMissing, indexTargets, type HasTarget } from './restore-references.ts';
+import { dropDanglingReferences, indexReferenceTargets, type ReferenceExists } from './restore-references.ts';
 
 /** Decides what a restore creates and overwrites. Throws if the request does not fit the backup or the cluster. */
-export function planRestore(facts: Facts): RestorePlan {
+export function planRestore(facts: RestorePlanFacts): RestorePlan {
   checkRequest(facts);
   const { request, contents, present } = facts;
   const { of } = request;
@@ -59,7 +59,7 @@ export function planRestore(facts: Facts): RestorePlan {
   const last = (isWhole ? selectMissing(facts, kindsAfterDisks) : []).filter(
     ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
   );
-  const exists = indexTargets(facts, [...present, ...contents.objects]);
+  const exists = indexReferenceTargets(facts, [...present, ...contents.objects]);
   const adapted = last.map((one) => adaptOwner(facts, one, exists));
   return {
     first,
@@ -71,8 +71,8 @@ export function planRestore(facts: Facts): RestorePlan {
 }
 
 /** A set's template keeps its version, or its unchanged manifest would replace the restored disks. */
-function adaptOwner(facts: Facts, given: KubernetesObject, exists: HasTarget) {
-  const { object, notes } = dropMissing(given, exists);
+function adaptOwner(facts: RestorePlanFacts, given: KubernetesObject, exists: ReferenceExists) {
+  const { object, notes } = dropDanglingReferences(given, exists);
   const [before, after] = selectKind([given, object], instanceSets);
   const metadata =
     before && after && after !== before && hasFeature(facts, 'templateRenames')
@@ -84,7 +84,7 @@ function adaptOwner(facts: Facts, given: KubernetesObject, exists: HasTarget) {
   };
 }
 
-function checkRequest(facts: Facts): void {
+function checkRequest(facts: RestorePlanFacts): void {
   const { request, namespace, present } = facts;
   const { of, to = {}, isolated, overwrite, keepVolumes } = request;
   const target = findObject(present, namespaces, namespace);
@@ -122,7 +122,7 @@ function checkRequest(facts: Facts): void {
   if (problem !== undefined) throw new Error(problem);
 }
 
-function selectInstances(facts: Facts): {
+function selectInstances(facts: RestorePlanFacts): {
   readonly originals: readonly Instance[];
   readonly notes: readonly string[];
 } {
@@ -142,7 +142,7 @@ function selectInstances(facts: Facts): {
   return { originals, notes };
 }
 
-function selectDependencies(facts: Facts, originals: readonly Instance[]): readonly KubernetesObject[] {
+function selectDependencies(facts: RestorePlanFacts, originals: readonly Instance[]): readonly KubernetesObject[] {
   const { request, contents } = facts;
   // When a single instance is restored, `contents` has only the objects that the instance refers to.
   if (request.isolated === true) return selectMissing(facts, [namespaces, configMaps, secrets]);
@@ -150,7 +150,7 @@ function selectDependencies(facts: Facts, originals: readonly Instance[]): reado
   const used = new Set(
     originals
       .flatMap((one) => [
-        ...expandPresent(one, (name) => findObject(contents.objects, profiles, name)).devices.values(),
+        ...expandWithExistingProfiles(one, (name) => findObject(contents.objects, profiles, name)).devices.values(),
       ])
       .map(({ nic }) => nic?.network),
   );
@@ -160,7 +160,7 @@ function selectDependencies(facts: Facts, originals: readonly Instance[]): reado
 }
 
 function selectMissing(
-  { contents, present, namespace }: Facts,
+  { contents, present, namespace }: RestorePlanFacts,
   kinds: typeof kindsAfterDisks,
 ): readonly KubernetesObject[] {
   return kinds.flatMap((resource) =>
@@ -177,10 +177,10 @@ export function comesWithNamespace({ kind, metadata }: KubernetesObject): boolea
   return kind === profiles.kind && metadata.name === defaultProfile;
 }
 
-function checkDisks(facts: Facts, disks: readonly PlannedDisk[]): void {
+function checkDisks(facts: RestorePlanFacts, disks: readonly PlannedDisk[]): void {
   const { of, to = {} } = facts.request;
   if (disks.length === 0 && of.kind !== 'Namespace')
-    throw new Error(`the backup does not contain ${describeOf(of)}`);
+    throw new Error(`the backup does not contain ${describeRestoreSubject(of)}`);
   for (const { object, existing, pool, member } of disks) {
     const { name } = object.metadata;
     if (!facts.pools.some(({ metadata }) => metadata.name === pool))
@@ -199,7 +199,7 @@ function checkDisks(facts: Facts, disks: readonly PlannedDisk[]): void {
  * Plans the Images, which an instance needs even if it has a disk. If no Image is available, the instance's disk serves as one.
  */
 function planImages(
-  facts: Facts,
+  facts: RestorePlanFacts,
   planned: readonly PlannedDisk<Instance>[],
 ): Pick<RestorePlan, 'images' | 'instances'> {
   const { request, contents, present, namespace } = facts;
@@ -242,7 +242,7 @@ function planImages(
 /**
  * The image is uploaded like a file. Its remote and expiry are set last, or it would be downloaded, or deleted while unused.
  */
-function planImage({ namespace, request }: Facts, original: Image, item: Item): PlannedImage {
+function planImage({ namespace, request }: RestorePlanFacts, original: Image, item: Item): PlannedImage {
   const { apiVersion, kind, metadata } = original;
   const { source, type, description, cached, expiresAt, autoUpdate, digest = null } = original.spec;
   const spec = { source: { file: metadata.name }, digest: item.digest, type, description };

@@ -1,4 +1,4 @@
-import { isInGroups } from '../../api/access/restriction.ts';
+import { isMemberInGroups } from '../../api/access/restriction.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { volumeSpecForImport } from '../../api/formats/export-index.ts';
@@ -12,7 +12,7 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { buildRestoredDiskMetadata } from './restored-metadata.ts';
-import { findItem, isOnline, listFreeBytes, type Facts, type PlannedDisk } from './restore-plan.ts';
+import { findItem, isOnline, listFreeBytes, type RestorePlanFacts, type PlannedDisk } from './restore-plan.ts';
 
 /** Decides, once for each volume of the backup, whether it is created, copied, overwritten or left alone. */
 export class VolumePlanner {
@@ -20,11 +20,11 @@ export class VolumePlanner {
   readonly notes: string[] = [];
   /** Maps each volume's name in the backup to its name in the target namespace. */
   readonly names = new Map<string, string>();
-  readonly #facts: Facts;
+  readonly #facts: RestorePlanFacts;
   /** The instances that the restore stops and overwrites. */
   readonly #overwritten: ReadonlySet<string>;
 
-  constructor(facts: Facts, overwritten: ReadonlySet<string>) {
+  constructor(facts: RestorePlanFacts, overwritten: ReadonlySet<string>) {
     this.#facts = facts;
     this.#overwritten = overwritten;
   }
@@ -158,7 +158,7 @@ export class VolumePlanner {
 
   #chooseMember({ status }: StorageVolume, pool: string): string | undefined {
     const isAllowed = (name: string | undefined): boolean =>
-      isInGroups(
+      isMemberInGroups(
         this.#facts.members.find(({ metadata }) => metadata.name === name),
         this.#findRestriction()?.clusterGroups,
       );

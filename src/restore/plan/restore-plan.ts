@@ -8,14 +8,14 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { referToTarget } from '../../api/operation.ts';
+import { buildTargetReference } from '../../api/operation.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
-import type { Contents, Item } from '../sources/read-contents.ts';
+import type { BackupContents, Item } from '../sources/read-contents.ts';
 
 export type RestoreRequest = Omit<BackupRestoreSpec, 'backup'> & { readonly of: BackupRestoreOf };
 
-export interface Facts extends ClusterFacts {
-  readonly contents: Contents;
+export interface RestorePlanFacts extends ClusterFacts {
+  readonly contents: BackupContents;
   /** An overwritten instance keeps its spec, because the one that comes with the disk is outdated. */
   readonly keepsSpec?: boolean;
   /** The plan is used only if every overwritten disk can be swapped with a TrashItem. */
@@ -35,7 +35,7 @@ export interface ClusterFacts {
   readonly featureLevel: number;
 }
 
-export type Subject = Instance | StorageVolume;
+export type InstanceOrVolume = Instance | StorageVolume;
 
 /** Content that is stored in temporary Images already. */
 export interface StagedDisk {
@@ -43,7 +43,7 @@ export interface StagedDisk {
   readonly snapshots: readonly { readonly object: Snapshot; readonly image: Image }[];
 }
 
-export interface PlannedDisk<T extends Subject = Subject> {
+export interface PlannedDisk<T extends InstanceOrVolume = InstanceOrVolume> {
   /** The object in its final form. */
   readonly object: T;
   readonly original: T;
@@ -80,22 +80,22 @@ export interface RestorePlan {
   readonly notes: readonly string[];
 }
 
-export function isInstance(subject: Subject): subject is Instance {
+export function isInstance(subject: InstanceOrVolume): subject is Instance {
   return subject.kind === 'Instance';
 }
 
-export function withImage(subject: Subject, image: string): Subject {
+export function withImage(subject: InstanceOrVolume, image: string): InstanceOrVolume {
   return isInstance(subject)
     ? { ...subject, spec: { ...subject.spec, image } }
     : { ...subject, spec: { ...subject.spec, from: { kind: 'Image', name: image } } };
 }
 
 export function buildSnapshot(
-  subject: Subject,
+  subject: InstanceOrVolume,
   { name, description, expiresAt, settings }: Omit<Snapshot['spec'], 'of'> & { readonly name: string },
 ): Snapshot {
   const { apiVersion, kind } = snapshots;
-  const of = referToTarget(subject);
+  const of = buildTargetReference(subject);
   const metadata = { namespace: subject.metadata.namespace ?? '', name: nameSnapshotOf(of, name) };
   return {
     apiVersion,
@@ -105,17 +105,17 @@ export function buildSnapshot(
   };
 }
 
-export function findItem({ contents }: Facts, { metadata }: KubernetesObject): Item | undefined {
+export function findItem({ contents }: RestorePlanFacts, { metadata }: KubernetesObject): Item | undefined {
   return contents.items.find(({ uid }) => uid === metadata.uid);
 }
 
-export function isOnline({ members }: Pick<Facts, 'members'>, name: string | undefined): boolean {
+export function isOnline({ members }: Pick<RestorePlanFacts, 'members'>, name: string | undefined): boolean {
   return members.some(({ metadata, status }) => metadata.name === name && status?.state === 'Online');
 }
 
 /** The free space of the pool on each online member that has it. Infinity where it is not reported. */
 export function listFreeBytes(
-  facts: Pick<Facts, 'members' | 'pools'>,
+  facts: Pick<RestorePlanFacts, 'members' | 'pools'>,
   pool: string,
 ): ReadonlyMap<string, number> {
   const parts = facts.pools.find(({ metadata }) => metadata.name === pool)?.status?.members ?? [];

@@ -1,34 +1,34 @@
 // What a restore does about a reference whose target is missing, as the schemas declare it.
-import { isInGroups } from '../../api/access/restriction.ts';
+import { isMemberInGroups } from '../../api/access/restriction.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import {
   findReferences,
   type FoundReference,
   mapReferences,
-  type Referent,
+  type ReferenceTarget,
   type Referrer,
 } from '../../api/references/find-references.ts';
-import type { Facts } from './restore-plan.ts';
+import type { RestorePlanFacts } from './restore-plan.ts';
 
-export type HasTarget = (target: Referent) => boolean;
+export type ReferenceExists = (target: ReferenceTarget) => boolean;
 
 /** `available` are the objects of the target namespace, and the networks. A group without members counts as missing. */
-export function indexTargets(
-  { members }: Pick<Facts, 'members'>,
+export function indexReferenceTargets(
+  { members }: Pick<RestorePlanFacts, 'members'>,
   available: readonly KubernetesObject[],
-): HasTarget {
+): ReferenceExists {
   return ({ kind, name }) =>
     kind === 'ClusterGroup'
-      ? members.some((member) => isInGroups(member, [name]))
+      ? members.some((member) => isMemberInGroups(member, [name]))
       : [members, available].some((all) =>
           all.some((one) => one.kind === kind && one.metadata.name === name),
         );
 }
 
 /** Removes the references that the object can do without, and notes these and the others that it should have. */
-export function dropMissing<T extends Referrer>(
+export function dropDanglingReferences<T extends Referrer>(
   object: T,
-  exists: HasTarget,
+  exists: ReferenceExists,
 ): { readonly object: T; readonly notes: readonly string[] } {
   const notes: string[] = [];
   const adapted = mapReferences(
@@ -48,13 +48,13 @@ export function dropMissing<T extends Referrer>(
 }
 
 /** Returns the missing objects without which it cannot be restored. */
-export function listRequired(object: Referrer, exists: HasTarget): readonly string[] {
+export function listMissingDependencies(object: Referrer, exists: ReferenceExists): readonly string[] {
   const missing = findReferences(object, ({ restore }) => restore === 'require').filter((one) =>
     isMissing(one, exists),
   );
   return [...new Set(missing.flatMap(({ targets }) => targets.map(({ kind, name }) => `${kind} ${name}`)))];
 }
 
-function isMissing({ isOptional, targets }: FoundReference, exists: HasTarget): boolean {
+function isMissing({ isOptional, targets }: FoundReference, exists: ReferenceExists): boolean {
   return !isOptional && !targets.some(exists);
 }

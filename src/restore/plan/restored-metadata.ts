@@ -1,8 +1,8 @@
 import { markRules } from '../../api/generated/marks.ts';
-import { identityOf, findByIdentity, markIdentity } from '../../api/identity.ts';
+import { identityOf, findByIdentity, buildIdentityAnnotation } from '../../api/identity.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { managedByLabel, managedByMuster } from '../../api/names.ts';
-import type { Facts, Subject } from './restore-plan.ts';
+import type { RestorePlanFacts, InstanceOrVolume } from './restore-plan.ts';
 
 /** The labels and annotations that a restored object keeps. It has no owner. */
 export function selectRestoredMetadata(
@@ -45,8 +45,8 @@ export function buildRestoredObject<T extends KubernetesObject>(object: T, names
 
 /** An instance or volume that takes the place of its original also gets its identity. One that is overwritten keeps its own. */
 export function buildRestoredDiskMetadata(
-  { namespace, present }: Facts,
-  { kind, metadata }: Subject,
+  { namespace, present }: RestorePlanFacts,
+  { kind, metadata }: InstanceOrVolume,
   name: string,
 ): ObjectMeta {
   const carried = selectRestoredMetadata(metadata, name, namespace);
@@ -57,5 +57,5 @@ export function buildRestoredDiskMetadata(
     !findByIdentity(others, identityOf(metadata));
   const former =
     others.find((one) => one.metadata.name === name)?.metadata ?? (isSuccessor ? metadata : undefined);
-  return { ...carried, annotations: { ...carried.annotations, ...(former && markIdentity(name, former)) } };
+  return { ...carried, annotations: { ...carried.annotations, ...(former && buildIdentityAnnotation(name, former)) } };
 }

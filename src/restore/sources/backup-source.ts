@@ -1,9 +1,9 @@
 import { secrets } from '../../api/builtin.ts';
-import { withReports } from '../../api/formats/progress.ts';
+import { withProgressReports } from '../../api/formats/progress.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
-import { openPlace, openPlacedBackup, type PlaceDeps } from '../../backup/open-place.ts';
+import { openBackupDestination, openBackupAtDestination, type DestinationDeps } from '../../backup/open-backup-destination.ts';
 import { batchChunks } from '../../base/batch-chunks.ts';
 import { systemClock } from '../../base/clock.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
@@ -17,7 +17,7 @@ import type { PlanningSource } from './source.ts';
 
 /** A backup that this member reads from the destination of a schedule. */
 export async function openBackupSource(
-  deps: PlaceDeps,
+  deps: DestinationDeps,
   job: Job,
   of: BackupRestoreOf,
   name: string,
@@ -25,8 +25,8 @@ export async function openBackupSource(
   const { clusterApi, signal } = job.own;
   const schedule = await retryDuringElection(() => clusterApi.get(backupSchedules, { name }, signal));
   if (schedule === undefined) throw new Error(`there is no BackupSchedule ${name}`);
-  const backup = await openPlacedBackup(
-    await openPlace(deps, schedule, signal),
+  const backup = await openBackupAtDestination(
+    await openBackupDestination(deps, schedule, signal),
     job.restore.spec.backup,
     signal,
   );
@@ -37,7 +37,7 @@ export async function openBackupSource(
       const item = backup.index.items.find((one) => one.uid === uid);
       if (item === undefined) throw new Error(`the backup lacks the content of ${uid}`);
       const amount = { verb: 'read', totalBytes: item.sizeBytes };
-      const content = withReports(systemClock, backup.directory.read(item, signal), amount, (reading) =>
+      const content = withProgressReports(systemClock, backup.directory.read(item, signal), amount, (reading) =>
         job.report(`${nameSubject(item)}: ${reading}`, { reading }),
       );
       await uploadDisk(job.user, image, metadataBytes, batchChunks(content));

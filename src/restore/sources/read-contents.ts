@@ -22,7 +22,7 @@ export type Item = Pick<
 >;
 
 /** The part of a backup that one restore may need. Everything in it is cluster-scoped, or of one namespace. */
-export interface Contents {
+export interface BackupContents {
   readonly items: readonly Item[];
   readonly objects: readonly KubernetesObject[];
 }
@@ -34,12 +34,12 @@ export const unknownDigest = `sha256:${'0'.repeat(64)}`;
 const maxPackedBytes = 1024 ** 2;
 const maxUnpackedBytes = 128 * 1024 ** 2;
 
-export function describeOf({ kind, namespace, name = '' }: BackupRestoreOf): string {
+export function describeRestoreSubject({ kind, namespace, name = '' }: BackupRestoreOf): string {
   return kind === 'Namespace' ? `namespace ${namespace}` : nameSubject({ kind, namespace, name });
 }
 
 /** Whether the backup has the requested instance or volume, or for a namespace, any instance or volume in it. */
-export function hasSubject({ items }: BackupIndex, of: BackupRestoreOf): boolean {
+export function hasRequestedObject({ items }: BackupIndex, of: BackupRestoreOf): boolean {
   return items.some(
     ({ kind, namespace, name }) =>
       namespace === of.namespace &&
@@ -52,8 +52,8 @@ export async function readContents(
   of: BackupRestoreOf,
   { isolated = false }: Pick<BackupRestoreSpec, 'isolated'>,
   signal: AbortSignal,
-): Promise<Contents> {
-  if (!hasSubject(index, of)) throw new Error(`backup ${label.id} does not contain ${describeOf(of)}`);
+): Promise<BackupContents> {
+  if (!hasRequestedObject(index, of)) throw new Error(`backup ${label.id} does not contain ${describeRestoreSubject(of)}`);
   const own = index.items.filter(({ namespace }) => namespace === of.namespace);
   const captured = own.flatMap(({ object }) => object ?? []);
   const stored = parseStore(await buffer(directory.read(index.store, signal)), of.namespace);
@@ -130,7 +130,7 @@ export function nameContentsSecret({ metadata }: BackupRestore) {
   return { namespace: systemNamespace, name: `restore-${metadata.uid ?? ''}` };
 }
 
-export function packContents(contents: Contents): string {
+export function packContents(contents: BackupContents): string {
   const packed = gzipSync(JSON.stringify(contents));
   if (packed.length <= maxPackedBytes) return packed.toString('base64');
   throw new Error(
@@ -138,10 +138,10 @@ export function packContents(contents: Contents): string {
   );
 }
 
-export function unpackContents(packed: string): Contents {
+export function unpackContents(packed: string): BackupContents {
   const text = gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: maxUnpackedBytes }).toString();
   const contents = parseJson(text);
   if (isJsonObject(contents) && Array.isArray(contents['items']) && Array.isArray(contents['objects']))
-    return contents as unknown as Contents; // the API validates each object when it is created
+    return contents as unknown as BackupContents; // the API validates each object when it is created
   throw new Error('the uploaded list of objects is damaged');
 }

@@ -1,6 +1,6 @@
 import type { Image } from '../../api/generated/image.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import type { ClusterFacts, PlannedDisk, RestorePlan, Subject } from '../plan/restore-plan.ts';
+import type { ClusterFacts, PlannedDisk, RestorePlan, InstanceOrVolume } from '../plan/restore-plan.ts';
 import type { Item } from './read-contents.ts';
 
 /** Where the disks of a restore come from: a backup, a client's upload, an export or the trash. */
@@ -13,7 +13,7 @@ export interface Source {
    * Is called with each state of an object that is created from staged Images. From the first call on, the members can
    * finish without this job.
    */
-  readonly follow?: (seen: Snapshot | Subject) => void;
+  readonly follow?: (seen: Snapshot | InstanceOrVolume) => void;
 }
 
 /** A source that also has the objects, and can be planned again when the cluster has changed. */

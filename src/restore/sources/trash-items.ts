@@ -4,7 +4,7 @@ import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { backupRestores, profiles, storageVolumes, trashItems } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { findCompanion } from '../../api/storage/trash-companions.ts';
+import { findVolumeTrashedWith } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { type Client, listAll, read } from '../client.ts';
@@ -14,20 +14,20 @@ import { type ClusterFacts, isInstance } from '../plan/restore-plan.ts';
 import { type Job, patch, patchIfUnchanged, remove, reread } from '../restore-job.ts';
 
 /** Returns the controller's client for the namespace of the restore's items. */
-export function inTrash({ own, restore }: Job): Client {
+export function trashNamespaceClient({ own, restore }: Job): Client {
   return { ...own, namespace: restore.spec.trashItem?.namespace ?? own.namespace };
 }
 
 /** Reads an item as the requester, who must have permission for that. */
 export async function readItem(job: Job, name: string): Promise<TrashItem> {
-  const item = await read({ ...job.user, namespace: inTrash(job).namespace }, trashItems, name);
+  const item = await read({ ...job.user, namespace: trashNamespaceClient(job).namespace }, trashItems, name);
   if (item === undefined || item.metadata.deletionTimestamp !== undefined)
     throw new Error(`${name} is no longer in the trash`);
   return item;
 }
 
 /** Returns the items of the volumes that come back with an instance, and notes on those that do not. */
-export async function chooseCompanions(
+export async function chooseAttachedVolumeItems(
   job: Job,
   root: TrashItem,
   cluster: ClusterFacts,
@@ -38,10 +38,10 @@ export async function chooseCompanions(
   const items: TrashItem[] = [];
   const notes: string[] = [];
   if (!isInstance(instance) || !withVolumes || request.keepVolumes === true) return { items, notes };
-  const all = await listAll(job.own, trashItems, { namespace: inTrash(job).namespace });
+  const all = await listAll(job.own, trashItems, { namespace: trashNamespaceClient(job).namespace });
   const isRenamed = (request.to?.name ?? request.of.name) !== request.of.name;
   for (const name of listVolumeNames(instance.spec, (profile) => findObject(present, profiles, profile))) {
-    const found = findCompanion(root, name, all);
+    const found = findVolumeTrashedWith(root, name, all);
     const existing = findObject(present, storageVolumes, name);
     if (found === undefined) {
       if (existing !== undefined) requireSameHistory(root, existing);
@@ -72,7 +72,7 @@ function requireSameHistory(root: TrashItem, { metadata, status }: StorageVolume
 export async function reserveItem(job: Job, item: TrashItem): Promise<void> {
   const { name } = job.restore.metadata;
   await retryOnConflict(async () => {
-    const seen = await reread(inTrash(job), trashItems, item);
+    const seen = await reread(trashNamespaceClient(job), trashItems, item);
     const { reservedBy } = seen.status ?? {};
     if (reservedBy === name) return;
     if (seen.metadata.deletionTimestamp !== undefined)
@@ -80,14 +80,14 @@ export async function reserveItem(job: Job, item: TrashItem): Promise<void> {
     const other = reservedBy === undefined ? undefined : await read(job.own, backupRestores, reservedBy);
     if (other !== undefined && !isRestoreFinished(other))
       throw new Error(`another restore is taking ${item.metadata.name}`);
-    await patchIfUnchanged(inTrash(job), trashItems, seen, { status: { reservedBy: name } });
+    await patchIfUnchanged(trashNamespaceClient(job), trashItems, seen, { status: { reservedBy: name } });
   });
 }
 
 /** Deletes an item whose disk now belongs to an object. */
 export async function consumeItem(job: Job, item: TrashItem): Promise<void> {
-  await remove(inTrash(job), trashItems, item);
-  await patch(inTrash(job), trashItems, item, { status: { reservedBy: null } }).catch(
+  await remove(trashNamespaceClient(job), trashItems, item);
+  await patch(trashNamespaceClient(job), trashItems, item, { status: { reservedBy: null } }).catch(
     ignoreReasons('NotFound'),
   );
 }

@@ -11,18 +11,18 @@ import { resourcePath } from '../../api/resource.ts';
 import { metadataBytesHeader } from '../../api/storage/snapshot-content.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import { placementMs } from '../apply/deliver-disk.ts';
+import { placementTimeoutMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
-import { checkSnapshots, handOverDisk, isTaken } from '../apply/take-from-trash.ts';
+import { checkSnapshotPermissions, handOverDisk, isItemAlreadyRestored } from '../apply/take-from-trash.ts';
 import { read, waitUntil } from '../client.ts';
 import { findObject, findResource } from '../kinds.ts';
 import { planFromTrash } from '../plan/plan-from-trash.ts';
-import { isUp } from '../plan/plan-refill.ts';
+import { isOnlineOrEvacuated } from '../plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type PlannedDisk } from '../plan/restore-plan.ts';
-import { type Job, listPresent, patch } from '../restore-job.ts';
+import { type Job, listExistingObjects, patch } from '../restore-job.ts';
 import type { Item } from './read-contents.ts';
 import type { PlanningSource } from './source.ts';
-import { chooseCompanions, readItem, reserveItem } from './trash-items.ts';
+import { chooseAttachedVolumeItems, readItem, reserveItem } from './trash-items.ts';
 
 const reportEveryBytes = 256 * 1024 ** 2;
 
@@ -39,10 +39,10 @@ export async function openTrashSource(job: Job, { name }: BackupRestoreTrashItem
   };
   return {
     async plan(cluster) {
-      const companions = await chooseCompanions(job, root, cluster);
+      const companions = await chooseAttachedVolumeItems(job, root, cluster);
       items.clear();
       for (const item of [root, ...companions.items]) items.set(readManifest(item).metadata.uid ?? '', item);
-      const present = await listPresent(job, snapshots);
+      const present = await listExistingObjects(job, snapshots);
       const plan = (): RestorePlan =>
         planFromTrash({ ...cluster, keepsSpec: isStrayItem(root) }, items, measured, present);
       const draft = plan();
@@ -72,14 +72,14 @@ async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }:
   const isSettled = ({ status }: Instance): boolean =>
     status?.imageDigest !== undefined || findCondition(status, 'Placed')?.status === 'False';
   if (existing !== undefined)
-    await waitUntil(own, instances, existing, isSettled, placementMs).catch(() => undefined);
+    await waitUntil(own, instances, existing, isSettled, placementTimeoutMs).catch(() => undefined);
 }
 
 async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: ClusterFacts): Promise<void> {
   const { existing, trashItem } = planned;
-  if (await isTaken(job, item)) throw new Error(`another restore has taken ${item.metadata.name}`);
+  if (await isItemAlreadyRestored(job, item)) throw new Error(`another restore has taken ${item.metadata.name}`);
   checkMembers(item, planned.member, cluster);
-  if (trashItem !== undefined) await checkSnapshots(job, item, planned, cluster);
+  if (trashItem !== undefined) await checkSnapshotPermissions(job, item, planned, cluster);
   // The controller swaps with its own permissions.
   if (existing !== undefined) await patch(job.user, findResource(existing), existing, {}, true);
   if (hasFeature(cluster, 'trashSwaps')) await reserveItem(job, item);
@@ -87,7 +87,7 @@ async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: C
 
 function checkMembers({ spec }: TrashItem, target: string | undefined, cluster: ClusterFacts): void {
   const { member = findObject(cluster.pools, storagePools, spec.pool)?.status?.keeper ?? '' } = spec;
-  if (!isUp(cluster.members, member))
+  if (!isOnlineOrEvacuated(cluster.members, member))
     throw new Error(`its disk is on member ${member}, which is offline; try again when that is back`);
   if (target !== undefined && !isOnline(cluster, target))
     throw new Error(

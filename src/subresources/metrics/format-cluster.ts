@@ -1,10 +1,10 @@
-import { isOverdue, findLockGap } from '../../api/cluster/backup.ts';
+import { isOverdue, findObjectLockProblem } from '../../api/cluster/backup.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import {
   findCondition,
   isTrue,
-  type Conditioned,
+  type ObjectWithConditions,
   clockCondition,
   degradedCondition,
 } from '../../api/conditions.ts';
@@ -26,9 +26,9 @@ import { survivableCondition } from '../../api/healing/survivable.ts';
 
 type Reading<T> = readonly [name: string, help: string, read: (object: T) => boolean | number | undefined];
 
-const holds = (type: string) => (object: Conditioned) => isTrue(object.status, type);
+const holds = (type: string) => (object: ObjectWithConditions) => isTrue(object.status, type);
 
-const survivable: Reading<Conditioned> = [
+const survivable: Reading<ObjectWithConditions> = [
   'survivable',
   'Whether it would survive the loss that its spec.mustSurvive names.',
   ({ status }) => findCondition(status, survivableCondition) && isTrue(status, survivableCondition),
@@ -121,7 +121,7 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
     [
       'unlocked',
       'Whether the schedule has lockDays, but its backups are not locked until its next run.',
-      (schedule) => findLockGap(schedule, nowMs) !== undefined,
+      (schedule) => findObjectLockProblem(schedule, nowMs) !== undefined,
     ],
   ];
 }

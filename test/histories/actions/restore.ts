@@ -1,4 +1,4 @@
-import { listVolumeParts } from '../../../src/api/capture/with-volumes.ts';
+import { listCapturedVolumes } from '../../../src/api/capture/with-volumes.ts';
 import { instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
@@ -17,7 +17,7 @@ export const restore = defineAction({
     const taken = run.observer
       .listChanges(snapshots)
       .findLast(({ name, after }) => name === `${instance}.${snapshot}` && after);
-    for (const { name } of listVolumeParts(taken?.after))
+    for (const { name } of listCapturedVolumes(taken?.after))
       run.recording.losses.push({ resource: storageVolumes, name, command, to });
   },
 });

@@ -1,7 +1,7 @@
 import { nameCapture } from '../../../src/api/capture/build-capture.ts';
-import { readGroup } from '../../../src/api/capture/with-volumes.ts';
+import { readSnapshotGroup } from '../../../src/api/capture/with-volumes.ts';
 import { instances, snapshots } from '../../../src/api/generated/resources.ts';
-import { listCopiedDisks, nameRound } from '../../../src/api/healing/standby.ts';
+import { listCopiedDisks, nameStandbySync } from '../../../src/api/healing/standby.ts';
 import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
 import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
 import type { Observer } from '../record/observer.ts';
@@ -42,13 +42,13 @@ function listReports(observer: Observer, backups: readonly Span[]): readonly Rep
       backups.some(({ startMs, endMs }) => startMs < atMs && atMs < endMs);
     const isSound = isSaved || ['Hooks', 'Instant'].includes(after?.status?.capture?.consistency ?? '');
     return after && isSound && before?.status?.takenAt === undefined
-      ? { atMs, names: readGroup(after) ?? [] }
+      ? { atMs, names: readSnapshotGroup(after) ?? [] }
       : [];
   });
   const ofStandbys = observer.listChanges(instances).flatMap(({ atMs, before, after }) => {
     const copy = after?.status?.standby?.copy;
     if (after === undefined || copy === undefined || copy.at === before?.status?.standby?.copy?.at) return [];
-    return { atMs, names: listCopiedDisks(after, copy).map((disk) => nameCapture(nameRound(copy), disk)) };
+    return { atMs, names: listCopiedDisks(after, copy).map((disk) => nameCapture(nameStandbySync(copy), disk)) };
   });
   return [...ofSnapshots, ...ofStandbys];
 }

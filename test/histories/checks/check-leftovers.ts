@@ -1,5 +1,5 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
-import { readTrashDisk } from '../../../src/api/storage/trash.ts';
+import { readTrashDiskName } from '../../../src/api/storage/trash.ts';
 import { observed, type Observer } from '../record/observer.ts';
 import type { PoolEntry } from '../record/read-pools.ts';
 import type { Violation } from '../record/recording.ts';
@@ -73,7 +73,7 @@ function listUnowned(observer: Observer, entries: readonly PoolEntry[]): readonl
   const seen = new Set<string>();
   const inTrash = observer
     .list(kinds.trashItems)
-    .map((item) => `${item.spec.member ?? 'shared'} ${readTrashDisk(item)}`);
+    .map((item) => `${item.spec.member ?? 'shared'} ${readTrashDiskName(item)}`);
   return entries.flatMap(({ member, name: entry }) => {
     if (inTrash.includes(`${member} ${entry.split('@')[0]}`)) return [];
     const [, standby, volume, name = '', snapshot] =

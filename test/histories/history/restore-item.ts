@@ -1,8 +1,8 @@
 import { instances, storageVolumes, trashItems } from '../../../src/api/generated/resources.ts';
 import type { TrashItem } from '../../../src/api/generated/trash-item.ts';
 import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
-import { isCompanion } from '../../../src/api/storage/trash-companions.ts';
-import { readTrashDisk } from '../../../src/api/storage/trash.ts';
+import { wasTrashedTogether } from '../../../src/api/storage/trash-companions.ts';
+import { readTrashDiskName } from '../../../src/api/storage/trash.ts';
 import { listPoolEntries, readRecords } from '../record/read-pools.ts';
 import { overlap } from '../record/recording.ts';
 import type { Run } from './run.ts';
@@ -15,9 +15,9 @@ export async function restoreItem(run: Run, item: TrashItem, isBeside: boolean):
     listPoolEntries(world)
       .filter((one) => one.name === disk)
       .flatMap(readRecords);
-  const kept = read(readTrashDisk(item));
+  const kept = read(readTrashDiskName(item));
   const flags = `${isBeside ? ' --as z' : ''}${observer.get(instances, name) === undefined ? '' : ' --overwrite'}`;
-  const volumes = observer.list(trashItems).filter((one) => isCompanion(item, one));
+  const volumes = observer.list(trashItems).filter((one) => wasTrashedTogether(item, one));
   const command = await run.muster(`trash restore ${item.metadata.name}${flags}`);
   recording.losses.push({
     resource: instances,

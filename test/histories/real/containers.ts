@@ -9,7 +9,7 @@ import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import type { LabMember } from '../../../scripts/lab/spec.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { deviceId } from '../../../src/api/instance/device-names.ts';
-import { describePlaces } from '../../../src/hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
 import { readLxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
 import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
 import type { TestCluster } from '../../support/cluster.ts';
@@ -35,7 +35,7 @@ export function findHost({ lab }: TestCluster, member: string): LabMember {
 
 /** The kernel tells what runs. The agent's file only has the pid, and lacks it while the start is unconfirmed. */
 async function findInit(host: LabMember, { name, fromMs }: Run): Promise<ProcessIdentity | undefined> {
-  const state = await readLxcState(path.join(describePlaces(host.dataDirectory).instances, name));
+  const state = await readLxcState(path.join(buildHostAgentPaths(host.dataDirectory).instances, name));
   const init = state?.init && (await identifyProcess(state.init.pid));
   return Number(init?.startTicks) * tickMs === fromMs ? init : undefined;
 }
@@ -50,7 +50,7 @@ export async function append(
   const host = findHost(cluster, run.member);
   const init = await findInit(host, run);
   if (init === undefined) return undefined;
-  const container = ['-P', describePlaces(host.dataDirectory).instances, '-n', run.name];
+  const container = ['-P', buildHostAgentPaths(host.dataDirectory).instances, '-n', run.name];
   const shell = ['/bin/sh', '-ec', accessScript, 'sh', at, volume ? volumeIdOf(volume) : '', line];
   const [program, ...args] = onHostOf(host, ['lxc-attach', ...container, '--clear-env', '--', ...shell]);
   const { code, stdout } = await tryCommand(program, args, { timeoutMs: accessMs });

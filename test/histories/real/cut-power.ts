@@ -13,7 +13,7 @@ import {
 import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { describeHub, type LabMember, type LabSpec } from '../../../scripts/lab/spec.ts';
 import { removeCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
-import { describePlaces } from '../../../src/hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
 import { leaseDirectoryOf } from '../../../src/hostagent/lease/lease-directory.ts';
 import { noteShutdown } from '../../../src/hostagent/shutdown/host-boot.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -26,7 +26,7 @@ const endMs = 30_000;
  * mounts and the network, whose link stays down. Unlike a real host, it keeps the writes that were not flushed.
  */
 export async function cutPower(spec: LabSpec, host: LabMember): Promise<void> {
-  const { instances, records } = describePlaces(host.dataDirectory);
+  const { instances, records } = buildHostAgentPaths(host.dataDirectory);
   await killProcesses(host);
   for (const cgroup of await findCgroups(instances))
     await eventually('an empty cgroup', endMs, () => removeCgroup(cgroup));
@@ -69,7 +69,7 @@ async function listProcesses(host: LabMember): Promise<readonly ProcessIdentity[
 
 /** Runs the command on the files of that name in the cgroups of the host's containers, and returns its output. */
 async function forCgroupFiles(host: LabMember, name: string, command: readonly string[]): Promise<string> {
-  const cgroups = await findCgroups(describePlaces(host.dataDirectory).instances);
+  const cgroups = await findCgroups(buildHostAgentPaths(host.dataDirectory).instances);
   if (cgroups.length === 0) return '';
   return (await tryCommand('find', [...cgroups, '-name', name, '-exec', ...command, '{}', '+'])).stdout;
 }

@@ -2,7 +2,7 @@
 import path from 'node:path';
 
 import type { LabMember } from '../../../scripts/lab/spec.ts';
-import { describePlaces } from '../../../src/hostagent/host-places.ts';
+import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
 import { createMemberDisks } from '../../proof/cluster/member-disks.ts';
 
 // The file is sparse. Each disk and snapshot takes some hundred inodes, for the links to BusyBox.
@@ -16,7 +16,7 @@ fi
 exec "$@"`;
 
 export function poolsOf({ dataDirectory }: LabMember): string {
-  return describePlaces(dataDirectory).pools;
+  return buildHostAgentPaths(dataDirectory).pools;
 }
 
 /** A launcher for musterd, because the lab offers no other moment between a join and the first start. Its removal unmounts. */

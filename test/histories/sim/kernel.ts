@@ -6,14 +6,14 @@ import { HostError } from '../../../src/hostagent/exec/host-error.ts';
 import type { Host, HostDeps } from '../../../src/hostagent/host.ts';
 import type { InstanceDriver, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { createSimInstanceDriver, leaseOf } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
-import { createSimGuard } from '../../../src/hostagent/lease/sim-guard.ts';
+import { createSimLeaseWatchdog } from '../../../src/hostagent/lease/sim-guard.ts';
 import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
 import type { NetworkPolicies } from '../../../src/hostagent/network/policies.ts';
 import { createSimHost } from '../../../src/hostagent/sim/create-sim-host.ts';
 import type { SimHost, SimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import type { Writers } from '../../../src/hostagent/storage/driver.ts';
+import type { VolumeWriters } from '../../../src/hostagent/storage/driver.ts';
 import { volumesDirectory } from '../../../src/hostagent/storage/pool-files.ts';
 import { grantedPath } from '../scene.ts';
 import { logFile } from '../world.ts';
@@ -54,7 +54,7 @@ export class Kernel {
     // The driver's only timer is the guest's shutdown.
     const slow: Clock = { ...clock, after: (_ms, callback) => owner.after(this.#drawMs(2_000), callback) };
     const instances = createSimInstanceDriver(this.#store, slow);
-    return { owner, instances, guard: createSimGuard(clock, (name) => void instances.endInstance(name)) };
+    return { owner, instances, guard: createSimLeaseWatchdog(clock, (name) => void instances.endInstance(name)) };
   }
 
   halt(): void {
@@ -165,7 +165,7 @@ export class Kernel {
   #watchCapture(step: StorageStep): StorageStep {
     if (step.action !== 'createSnapshot' || step.writers === undefined) return step;
     const { writers } = step;
-    const pause: Writers['pause'] = (fix, how) =>
+    const pause: VolumeWriters['pause'] = (fix, how) =>
       writers.pause(async () => {
         await systemClock.sleep((this.isPoolSlow ? 65_000 : 0) + this.#drawMs(200));
         this.#writeInOrder();

@@ -1,7 +1,7 @@
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { DatabaseRole } from '../../../src/consensus/membership/membership.ts';
 import type { CommitTarget } from '../../../src/consensus/store/commit-target.ts';
-import { decide, startDraft } from '../../../src/consensus/store/leading/decide.ts';
+import { evaluateTransaction, startPendingBatch } from '../../../src/consensus/store/leading/decide.ts';
 import { History } from '../../../src/consensus/store/state/history.ts';
 import { KeySpace } from '../../../src/consensus/store/state/key-space.ts';
 import { StoreState, type CommittedRevision } from '../../../src/consensus/store/state/store-state.ts';
@@ -94,8 +94,8 @@ export class Raft {
 
   /** Commits without a member, as a join does on the leader. */
   write(transaction: Transaction, transactionId: string): CommitResult {
-    const draft = startDraft(this.committed.revision);
-    const { result, write } = decide(transaction, transactionId, draft, (key) => this.committed.get(key));
+    const draft = startPendingBatch(this.committed.revision);
+    const { result, write } = evaluateTransaction(transaction, transactionId, draft, (key) => this.committed.get(key));
     if (write === undefined) return result;
     this.#log.push(write);
     this.committed.apply([write]);

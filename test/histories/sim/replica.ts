@@ -1,8 +1,8 @@
 import { systemClock } from '../../../src/base/clock.ts';
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { Consensus } from '../../../src/consensus/consensus.ts';
-import type { TakeReport } from '../../../src/consensus/peer/leader-reports.ts';
-import { Departures } from '../../../src/consensus/membership/departures.ts';
+import type { MemberReportHandler } from '../../../src/consensus/peer/leader-reports.ts';
+import { AnnouncedShutdowns } from '../../../src/consensus/membership/departures.ts';
 import type { Membership } from '../../../src/consensus/membership/membership.ts';
 import { StoredPeerDirectory } from '../../../src/consensus/membership/stored-peer-directory.ts';
 import { evaluateDisk } from '../../../src/consensus/space/disk-level.ts';
@@ -90,7 +90,7 @@ export class Replica {
     },
   };
 
-  #takeReport: TakeReport | undefined;
+  #takeReport: MemberReportHandler | undefined;
 
   open(): Consensus {
     const state = this.state;
@@ -146,7 +146,7 @@ export class Replica {
     };
     return {
       peers,
-      departures: new Departures(systemClock),
+      departures: new AnnouncedShutdowns(systemClock),
       listNodes: () =>
         onLeader(() =>
           peers.list().map(({ id, name }) => ({

@@ -16,8 +16,8 @@ import { planEpoch } from '../../../src/consensus/recovery/found-epoch.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { authorityFiles } from '../../../src/daemon/backup/backup-route.ts';
-import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
-import { reviseObjects } from '../../../src/daemon/commands/cluster/revise-objects.ts';
+import { rewriteRestoredMembers } from '../../../src/daemon/commands/cluster/rewrite-restored-members.ts';
+import { resetRestoredObjects } from '../../../src/daemon/commands/cluster/reset-restored-objects.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
@@ -223,8 +223,8 @@ export class SimWorld implements World {
     const revision = this.raft.committed.revision + 1;
     for (const operation of [
       ...epoch.operations,
-      ...reviseMembers(entries, self, nowMs),
-      ...reviseObjects(entries, backup.label, nowMs),
+      ...rewriteRestoredMembers(entries, self, nowMs),
+      ...resetRestoredObjects(entries, backup.label, nowMs),
     ])
       if (operation.kind === 'delete') stored.delete(operation.key);
       else stored.set(operation.key, { ...operation, revision });

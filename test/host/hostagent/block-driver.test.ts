@@ -6,7 +6,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { nameDraft, nameSuccessor } from '../../../src/hostagent/storage/mounted/disk-names.ts';
+import { nameTemporaryDisk, nameReplacementDisk } from '../../../src/hostagent/storage/mounted/disk-names.ts';
 import { describeBlockDriver } from '../../support/contracts/block-driver-contract.ts';
 import { describeMachineDisk } from '../../support/contracts/machine-disk-contract.ts';
 import { describeRawDisk } from '../../support/contracts/raw-disk-contract.ts';
@@ -81,9 +81,9 @@ describe('host: hostagent: volumes that are disks', function () {
 
   it("leaves a pending disk replacement to the volume's holder when another member detaches it", async () => {
     const other = { ...disks().pool, member: 'm2' };
-    const both = [nameSuccessor(sent), sent];
+    const both = [nameReplacementDisk(sent), sent];
     await using _ = { [Symbol.asyncDispose]: () => apply(disks(), { action: 'deleteVolume', name: sent }) };
-    for (const name of [...both, nameDraft(other, sent)]) writeFileSync(join(other.source, name), '');
+    for (const name of [...both, nameTemporaryDisk(other, sent)]) writeFileSync(join(other.source, name), '');
     await loop.apply(other, { action: 'detachVolume', name: sent }, signal);
     await loop.apply(other, { action: 'removeLeftovers' }, signal);
     assert.deepEqual(
@@ -107,7 +107,7 @@ describe('host: hostagent: volumes that are disks', function () {
 
   it("does not remove another member's incomplete volume", async () => {
     const other = { ...disks().pool, member: 'm2' };
-    writeFileSync(join(other.source, nameDraft(other, sent)), '');
+    writeFileSync(join(other.source, nameTemporaryDisk(other, sent)), '');
     await apply(disks(), { action: 'removeLeftovers' });
     assert.equal((await loop.observe(other, signal)).hasLeftovers, true);
     await loop.apply(other, { action: 'removeLeftovers' }, signal);

@@ -17,7 +17,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import { parseFileEntry } from '../../../src/hostagent/instance/backend/file-work.ts';
-import type { FileWork } from '../../../src/hostagent/instance/driver.ts';
+import type { FileOperation } from '../../../src/hostagent/instance/driver.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
@@ -34,7 +34,7 @@ describe('host: files of a container', function () {
   const name = 'default_web';
   const owner = { mode: 0o640, user: 3, group: 4 };
 
-  const work = async (wanted: FileWork, input: Buffer | string = '') => {
+  const work = async (wanted: FileOperation, input: Buffer | string = '') => {
     assert(host.instances.files !== undefined);
     const session = await host.instances.files(name, wanted, signal);
     session.stdin.end(input);

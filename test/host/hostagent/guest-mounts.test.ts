@@ -7,8 +7,8 @@ import { PassThrough } from 'node:stream';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { DirectorySpec } from '../../../src/hostagent/device/driver.ts';
 import type { GuestAgent } from '../../../src/hostagent/instance/qemu/guest/guest-agent.ts';
-import { tagOfFiles } from '../../../src/hostagent/instance/qemu/guest/guest-files.ts';
-import { GuestMounts, tagOf } from '../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
+import { tmpfsSourceNameOf } from '../../../src/hostagent/instance/qemu/guest/guest-files.ts';
+import { GuestMounts, virtiofsTagOf } from '../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
 
 /** Stands in for virtiofs: a tmpfs with the tag as its source, and a file that names the tag. */
 const fakeVirtiofs = 'mount() { command mount -t tmpfs "$5" "$6" && echo "$5" >"$6/mark"; }';
@@ -64,12 +64,12 @@ describe("host: the scripts that mount a VM's shared directories", () => {
     for (const device of [deep, inner, outer]) await vm.attach(device);
     assert.deepEqual(
       vm.listMounted(),
-      [outer, inner, deep].map(({ path }) => tagOf(path)),
+      [outer, inner, deep].map(({ path }) => virtiofsTagOf(path)),
     );
     await vm.detach(outer);
     assert.deepEqual(
       vm.listMounted(),
-      [inner, deep].map(({ path }) => tagOf(path)),
+      [inner, deep].map(({ path }) => virtiofsTagOf(path)),
     );
     assert.equal(vm.guest.deliveries, 0);
   });
@@ -78,9 +78,9 @@ describe("host: the scripts that mount a VM's shared directories", () => {
     const outer = share('srv');
     const files = join(root, 'srv/secrets');
     const vm = openGuest([files]);
-    vm.guest.scripts.push(`mkdir -p ${files}; mount -t tmpfs -o rw ${tagOfFiles(files)} ${files}`);
+    vm.guest.scripts.push(`mkdir -p ${files}; mount -t tmpfs -o rw ${tmpfsSourceNameOf(files)} ${files}`);
     await vm.attach(outer);
-    assert.deepEqual([vm.listMounted(), vm.guest.deliveries], [[tagOf(outer.path)], 1]);
+    assert.deepEqual([vm.listMounted(), vm.guest.deliveries], [[virtiofsTagOf(outer.path)], 1]);
     await vm.detach(outer);
     assert.deepEqual([vm.listMounted(), vm.guest.deliveries], [[], 2]);
   });

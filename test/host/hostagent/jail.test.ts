@@ -9,7 +9,7 @@ import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { inJail } from '../../../src/hostagent/exec/jail.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
-import { usualAllowance } from '../../../src/hostagent/storage/content/tree-rights.ts';
+import { defaultPrivilegeLimit } from '../../../src/hostagent/storage/content/tree-rights.ts';
 import { unpackImage } from '../../../src/hostagent/storage/content/unpack-image.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -64,7 +64,7 @@ describe('host: hostagent: the jail of a virtual machine', () => {
     await unpackImage(
       tools,
       image,
-      { directory, ids, storedAs: ids.base, allowance: usualAllowance },
+      { directory, ids, storedAs: ids.base, allowance: defaultPrivilegeLimit },
       () => undefined,
       neverAborted,
     );

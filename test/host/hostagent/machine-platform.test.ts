@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { describeCpu } from '../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
+import { formatCpuArgument } from '../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
 import { expandHostCpu } from '../../../src/hostagent/instance/qemu/cpu/read-host-cpu.ts';
 import { fitHotplugMib } from '../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
 import { FirmwareWatch } from '../../../src/hostagent/instance/qemu/firmware-watch.ts';
@@ -56,7 +56,7 @@ describe("host: a virtual machine's platform", () => {
       // QEMU 10 reports family 0 for max, and then chooses the model itself.
       numbers: { ...own.numbers, family: 6, model: 42 },
     };
-    const option = describeCpu({ accelerator: 'kvm', own, resumed: { cpu: booted } }).replace(/^host/, 'max');
+    const option = formatCpuArgument({ accelerator: 'kvm', own, resumed: { cpu: booted } }).replace(/^host/, 'max');
     const reads = ['aes', 'svm', 'sse2', 'model'].map((property) => ({
       execute: 'qom-get',
       arguments: { path: '/machine/unattached/device[0]', property },

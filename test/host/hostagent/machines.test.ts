@@ -9,9 +9,9 @@ import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
-import type { RuntimeSpec, LiveSource } from '../../../src/hostagent/instance/driver.ts';
+import type { RuntimeSpec, LiveMigrationSource } from '../../../src/hostagent/instance/driver.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
-import { connectIn } from '../../../src/hostagent/instance/qemu/connect-in.ts';
+import { connectSocketInDirectory } from '../../../src/hostagent/instance/qemu/connect-socket-in-directory.ts';
 import { firmware } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
 import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
@@ -70,7 +70,7 @@ describe('host: a virtual machine', () => {
   /** Up to the hand-over. */
   async function sendOver(changes: Partial<RuntimeSpec> = {}): Promise<void> {
     await there.desired(changes, { isRunning: false });
-    const open: LiveSource['open'] = (answers, until) =>
+    const open: LiveMigrationSource['open'] = (answers, until) =>
       memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
     await memoryOf(there).receive(name, { open, report: () => undefined }, signal);
   }
@@ -301,7 +301,7 @@ describe('host: a virtual machine', () => {
   it("does not mistake QEMU's reply to an earlier command for that of a passed descriptor", async () => {
     await here.desired();
     const handAfter = async (stale: string): Promise<void> => {
-      const qemu = await connectIn(join(here.places.machines, name), 'monitor');
+      const qemu = await connectSocketInDirectory(join(here.places.machines, name), 'monitor');
       await using relay = createServer((helper) => {
         helper.on('error', () => qemu.destroy()).write(`${stale}\r\n`);
         helper.pipe(qemu).pipe(helper);

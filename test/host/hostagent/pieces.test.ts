@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TrackedSnapshot } from '../../../src/hostagent/storage/tracked-snapshot.ts';
+import type { ChangeTrackedSnapshot } from '../../../src/hostagent/storage/change-tracked-snapshot.ts';
 import { openDiskBackups } from '../../support/contracts/disk-backups.ts';
 
 describe('host: hostagent: a backup in pieces', function () {
   this.timeout(120_000);
   let backups: Awaited<ReturnType<typeof openDiskBackups>>;
-  let snapshot: TrackedSnapshot;
+  let snapshot: ChangeTrackedSnapshot;
   const run = (script: string) =>
     execFileSync('bash', ['-ec', script], { cwd: snapshot.rootfs, encoding: 'utf8' });
-  const save = async (changes: Partial<TrackedSnapshot> = {}) =>
+  const save = async (changes: Partial<ChangeTrackedSnapshot> = {}) =>
     (await backups.saveOpened({ ...snapshot, ...changes })) ?? assert.fail(JSON.stringify(backups.warnings));
 
   before(async () => (backups = await openDiskBackups()));

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
-import type { LiveSource } from '../../../src/hostagent/instance/driver.ts';
+import type { LiveMigrationSource } from '../../../src/hostagent/instance/driver.ts';
 import { readDiskBytes } from '../../../src/hostagent/instance/qemu/change-machine.ts';
 import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
-import { exposeRawDevice, hideRawDevice } from '../../../src/hostagent/storage/raw/raw-device.ts';
+import { exposeRawDevice, unlinkRawDevice } from '../../../src/hostagent/storage/raw/raw-device.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import {
   machineLimits,
@@ -32,7 +32,7 @@ async function giveRawDisk(directory: string) {
     file,
     grow: () => run('sh', '-ec', 'truncate --size=8M "$0"; losetup --set-capacity "$1"', file, device),
     async [Symbol.asyncDispose]() {
-      await hideRawDevice(directory);
+      await unlinkRawDevice(directory);
       run('sh', '-ec', 'losetup --detach "$1"; rm "$0"', file, device);
     },
   };
@@ -115,7 +115,7 @@ describe('host: a virtual machine with raw disks', () => {
       await here.desired();
       await use('root', 'write -P 67 0 2M');
       await there.desired({}, { isRunning: false });
-      const open: LiveSource['open'] = (answers, until) =>
+      const open: LiveMigrationSource['open'] = (answers, until) =>
         memoryOf(here).send(name, { answers, limits: readLiveLimits() }, until);
       await memoryOf(there).receive(name, { open, report: () => undefined }, signal);
       assert.match(readFileSync(disk.file, 'latin1'), /^C{2097152}\0+$/);

@@ -17,10 +17,10 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
 import type { SessionRunner } from '../../../src/hostagent/exec/session.ts';
-import { feedCommand, readCommand } from '../../../src/hostagent/exec/stream-command.ts';
+import { runWithStreamedInput, streamCommandOutput } from '../../../src/hostagent/exec/stream-command.ts';
 import {
-  describeReceivingBlocks,
-  describeSendingBlocks,
+  buildReceiveBlocksCommand,
+  buildSendBlocksCommand,
 } from '../../../src/hostagent/transfer/sync-blocks.ts';
 
 const blockBytes = 65_536;
@@ -51,13 +51,13 @@ describe('host: hostagent: the blocks of a disk', function () {
     closeSync(file);
   }
 
-  function receive(feed: Parameters<typeof feedCommand>[2]): Promise<void> {
-    const command = describeReceivingBlocks({ directory: join(directory, 'to'), storedAs: 0 });
-    return feedCommand(sessions, command, feed, AbortSignal.timeout(20_000));
+  function receive(feed: Parameters<typeof runWithStreamedInput>[2]): Promise<void> {
+    const command = buildReceiveBlocksCommand({ directory: join(directory, 'to'), storedAs: 0 });
+    return runWithStreamedInput(sessions, command, feed, AbortSignal.timeout(20_000));
   }
 
   const send = (digests: Readable, signal: AbortSignal) =>
-    readCommand(sessions, describeSendingBlocks(join(directory, 'from')), signal, digests);
+    streamCommandOutput(sessions, buildSendBlocksCommand(join(directory, 'from')), signal, digests);
 
   it('take no more space than at their source', async () => {
     scatter(diskOf('from'), 100);

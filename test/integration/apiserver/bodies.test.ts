@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { jsonAnswer } from '../../../src/apiserver/http/answer.ts';
+import { jsonResponse } from '../../../src/apiserver/http/answer.ts';
 import { readBody } from '../../../src/apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../../src/apiserver/paths/extra-route.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
@@ -10,7 +10,7 @@ const path = '/muster/v1/measure';
 const measure: ExtraRoute = {
   prefix: path,
   isPublic: true,
-  handle: async (exchange) => jsonAnswer(200, { length: (await readBody(exchange)).length }),
+  handle: async (exchange) => jsonResponse(200, { length: (await readBody(exchange)).length }),
 };
 const kilobyte = 1024;
 

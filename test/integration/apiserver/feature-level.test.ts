@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
-import { heirAnnotation } from '../../../src/api/link/failover.ts';
+import { failoverTargetAnnotation } from '../../../src/api/link/failover.ts';
 import { replicaModeLabel } from '../../../src/api/link/replica.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
@@ -55,7 +55,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     'a standby': () => send('POST', '/api/v1/namespaces', { metadata: { name: 'shop', labels } }),
     'an heir': () =>
       send('PATCH', '/api/v1/namespaces/default', {
-        metadata: { annotations: { [heirAnnotation]: 'rome' } },
+        metadata: { annotations: { [failoverTargetAnnotation]: 'rome' } },
       }),
     'a Transfer': () => create('Transfer', 'web', { of, to: 'rome' }),
     'a Replicator': () => create('Replicator', 'safe', { cluster: 'rome' }),

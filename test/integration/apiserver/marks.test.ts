@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { secrets } from '../../../src/api/builtin.ts';
-import { restoredByAnnotation, restoreExtra } from '../../../src/api/cluster/backup.ts';
+import { restoredByAnnotation, restoreUserExtraKey } from '../../../src/api/cluster/backup.ts';
 import { buildIndex } from '../../../src/api/formats/export-index.ts';
 import type { BackupRestore } from '../../../src/api/generated/backup-restore.ts';
 import {
@@ -19,7 +19,7 @@ import { controllersGroup } from '../../../src/api/names.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { parseEntry } from '../../../src/apiserver/audit/audit-entry.ts';
 import type { User } from '../../../src/apiserver/authn/user.ts';
-import { createMarked, type Job } from '../../../src/restore/restore-job.ts';
+import { createWithRestoreMarker, type Job } from '../../../src/restore/restore-job.ts';
 import { undoRestore } from '../../../src/restore/undo-restore.ts';
 import type { Client } from '../../../src/restore/client.ts';
 import { planImport } from '../../../src/restore/plan/plan-import.ts';
@@ -115,7 +115,7 @@ describe('apiserver: what controllers act on', () => {
       wanted,
       signal,
     )) as BackupRestore;
-    const user = connect({ name: 'dev', groups: [], extra: { [restoreExtra]: ['true'] } });
+    const user = connect({ name: 'dev', groups: [], extra: { [restoreUserExtraKey]: ['true'] } });
     const job: Job = {
       restore,
       user,
@@ -123,7 +123,7 @@ describe('apiserver: what controllers act on', () => {
       report: () => Promise.resolve(),
       whileIdle: (wait) => wait(),
     };
-    await createMarked<KubernetesObject>(job, instances, build(instances, 'restored', protectedSpec));
+    await createWithRestoreMarker<KubernetesObject>(job, instances, build(instances, 'restored', protectedSpec));
     await create(owner, instances, 'keep', protectedSpec);
     await create(owner, secrets, 'keep');
     const metadata = { annotations: { [restoredByAnnotation]: restore.metadata.uid ?? '' } };

@@ -6,7 +6,7 @@ import type { Resource } from '../../../src/api/resource.ts';
 import type { User } from '../../../src/apiserver/authn/user.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { deleteTemporary } from '../../../src/runtime/delete-temporary.ts';
+import { deleteTemporaryObject } from '../../../src/runtime/delete-temporary-object.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
@@ -76,7 +76,7 @@ describe('apiserver: what a deletion records for the trash', () => {
   it('purges a temporary instance only for a client that may delete trash items', async () => {
     const transfers = connect({ name: transferUser, groups: [transferUser] });
     for (const [name, api] of Object.entries({ allowed: admin, denied: transfers }))
-      await deleteTemporary(api, instances, { name: (await createInstance(name)).metadata }, signal);
+      await deleteTemporaryObject(api, instances, { name: (await createInstance(name)).metadata }, signal);
     assert.deepEqual(
       [await readDeletion('allowed'), await readDeletion('denied')],
       [{ by: 'ann', purge: true }, { by: transferUser }],

@@ -5,9 +5,9 @@ import type { Profile } from '../../../src/api/generated/profile.ts';
 import { buildReplica } from '../../../src/api/instance/instance-set.ts';
 import {
   resolveInstance,
-  type InstanceWorld,
+  type InstanceReferenceLookup,
 } from '../../../src/hostagent/instance/spec/resolve-instance.ts';
-import { findProblem, type ResolvedDeps } from '../../../src/reconcilers/instance/resolved.ts';
+import { findReferenceProblem, type ResolveReferencesDeps } from '../../../src/reconcilers/instance/resolved.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
@@ -108,8 +108,8 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
       const instance = await read<Instance>(`instances/${name}`);
       const found = await read<Profile>(`profiles/${profile}`);
       const deps = { profiles: { get: () => found }, images: { get: () => undefined, listNames: () => [] } };
-      const problem = findProblem(instance, deps as unknown as ResolvedDeps); // all that is read until the image is missed
-      const resolution = resolveInstance(instance, { getProfile: () => found } as unknown as InstanceWorld); // the same, until the root disk
+      const problem = findReferenceProblem(instance, deps as unknown as ResolveReferencesDeps); // all that is read until the image is missed
+      const resolution = resolveInstance(instance, { getProfile: () => found } as unknown as InstanceReferenceLookup); // the same, until the root disk
       const isHeld = resolution.kind === 'blocked' && resolution.reason === 'NotAllowed';
       assert.equal(problem?.reason === 'NotAllowed', isHeld);
       return isHeld ? resolution.message : undefined;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { namespaces } from '../../../src/api/builtin.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
-import { heirAnnotation } from '../../../src/api/link/failover.ts';
+import { failoverTargetAnnotation } from '../../../src/api/link/failover.ts';
 import {
   readReplicaState,
   replicaClusterAnnotation,
@@ -131,7 +131,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
 
   it('lets no tenant allow another cluster to fence this one', async () => {
     const write = async (mode: string | null, heir: string | null) => {
-      const metadata = { labels: { [replicaModeLabel]: mode }, annotations: { [heirAnnotation]: heir } };
+      const metadata = { labels: { [replicaModeLabel]: mode }, annotations: { [failoverTargetAnnotation]: heir } };
       const type = { 'content-type': 'application/merge-patch+json' };
       return (await tenant.api.send('PATCH', '/api/v1/namespaces/shop', { metadata }, type)).code;
     };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { BackupDirectory } from '../../../src/backup/backup-directory.ts';
-import { labelFormats } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats } from '../../../src/backup/backup-index.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { createKeyText, parseKey } from '../../../src/backup/encryption.ts';
 import { openBackup } from '../../../src/backup/open-backup.ts';
@@ -42,7 +42,7 @@ describe('backup: opening one at a terminal', () => {
       startedAt: '2026-01-01T00:00:00Z',
       isEncrypted: true,
     };
-    await directory.writeLabel({ ...label, format: labelFormats.Incremental, state: 'Complete' }, signal);
+    await directory.writeLabel({ ...label, format: backupHeaderFormats.Incremental, state: 'Complete' }, signal);
   });
   afterEach(() => rm(place, { recursive: true }));
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { BackupDirectory } from '../../../src/backup/backup-directory.ts';
-import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats, type BackupHeader } from '../../../src/backup/backup-index.ts';
 import type { BackupStore } from '../../../src/backup/backup-store.ts';
 import { listBackups } from '../../../src/backup/catalog.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
@@ -24,13 +24,13 @@ describe('backup: a run', function () {
   afterEach(() => rm(directory, { recursive: true }));
 
   function backUp(day: number) {
-    const label: BackupLabel = {
+    const label: BackupHeader = {
       id: `nightly-2026010${day}-000000-abcdef`,
       startedAt: `2026-01-0${day}T00:00:00Z`,
       clusterId: 'c',
       schedule: 'nightly',
       isEncrypted: false,
-      format: labelFormats.Incremental,
+      format: backupHeaderFormats.Incremental,
       state: 'Unfinished',
     };
     const deps = {

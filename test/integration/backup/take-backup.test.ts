@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Readable } from 'node:stream';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { instanceFinalizer } from '../../../src/api/names.ts';
-import { labelFormats } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats } from '../../../src/backup/backup-index.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -20,7 +20,7 @@ const label = {
   clusterId: 'c',
   schedule: 'nightly',
   startedAt: '2026-01-01T00:00:00Z',
-  ...({ format: labelFormats.Full, state: 'Unfinished', isEncrypted: false } as const),
+  ...({ format: backupHeaderFormats.Full, state: 'Unfinished', isEncrypted: false } as const),
 };
 const build = (name: string, renamedFrom?: string, uid = name, namespace = 'blue') =>
   buildInstance(name, { namespace, uid, status: { imageDigest: 'd', member: 'n1', renamedFrom } });

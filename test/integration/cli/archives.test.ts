@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { apiError } from '../../../src/api/api-error.ts';
 import { buildIndex } from '../../../src/api/formats/export-index.ts';
 import { openExport } from '../../../src/cli/import/open-export.ts';
-import { explainDamage } from '../../../src/restore/sources/export-source.ts';
+import { explainCorruptArchiveEntry } from '../../../src/restore/sources/export-source.ts';
 
 describe('cli: archives', () => {
   let directory: string;
@@ -32,7 +32,7 @@ describe('cli: archives', () => {
     });
 
   it('names the damaged disk, and passes other errors on', () => {
-    const explain = (message: string) => () => explainDamage('backup/disk', apiError('BadRequest', message));
+    const explain = (message: string) => () => explainCorruptArchiveEntry('backup/disk', apiError('BadRequest', message));
     assert.throws(
       explain('[NotSupported] checking what admin sent: its digest is sha256:1, expected sha256:2'),
       { message: /^it is damaged: the digest of backup\/disk .*; copy the file again/ },

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import type { MemberStatusStray } from '../../../src/api/generated/member.ts';
 import { clusterGroups, clusters, instances, members } from '../../../src/api/generated/resources.ts';
-import { clusterName, discardAnnotation } from '../../../src/api/names.ts';
+import { clusterName, discardStraysAnnotation } from '../../../src/api/names.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -214,7 +214,7 @@ describe('cli: muster cluster', function () {
       assert(annotations !== undefined);
       return annotations;
     });
-    assert.deepEqual(asked, { [discardAnnotation]: 'default_web_1' });
+    assert.deepEqual(asked, { [discardStraysAnnotation]: 'default_web_1' });
     const patch = { status: { strays: null } };
     await clusterApi.mergePatch(members, { name: 'n2' }, patch, { subresource: 'status' }, signal);
     const { code, stderr } = await discarding;

@@ -14,7 +14,7 @@ import { WebSocketServer } from 'ws';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
-import { readAccess, signIn } from '../../../src/cli/shared/cluster-connection.ts';
+import { loadKubeconfigAccess, signIn } from '../../../src/cli/shared/cluster-connection.ts';
 import { createExecCredentials } from '../../../src/cli/shared/exec-credentials.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { openApiConnection } from '../../../src/runtime/api-connection.ts';
@@ -162,7 +162,7 @@ describe('cli: credentials in a kubeconfig', function () {
 
   it('reports what is wrong with a plugin without quoting its output', async () => {
     const assertFails = (message: RegExp, more: object = {}) => {
-      const { plugin } = readAccess([configure({ exec: { ...exec, ...more } })]);
+      const { plugin } = loadKubeconfigAccess([configure({ exec: { ...exec, ...more } })]);
       assert.ok(plugin);
       return assert.rejects(createExecCredentials(plugin, new FakeClock()).get(), message);
     };
@@ -182,7 +182,7 @@ describe('cli: credentials in a kubeconfig', function () {
 
   it('kills a plugin that hangs, and pauses before it runs it again', async () => {
     writePlugin('cd "$(dirname "$0")"; echo $$ >pid; exec sleep 600');
-    const { plugin } = readAccess([configure({ exec })]);
+    const { plugin } = loadKubeconfigAccess([configure({ exec })]);
     assert.ok(plugin);
     const clock = new FakeClock();
     const source = createExecCredentials(plugin, clock);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { discardAnnotation } from '../../../src/api/names.ts';
+import { discardStraysAnnotation } from '../../../src/api/names.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
@@ -158,7 +158,7 @@ describe('cli and apiserver: objects that others depend on', function () {
       return api.send('PATCH', `${members}/m1/status`, { status: { strayVolumes } }, merge);
     };
     const discard = (ids: string) =>
-      api.send('PATCH', `${members}/m1`, { metadata: { annotations: { [discardAnnotation]: ids } } }, merge);
+      api.send('PATCH', `${members}/m1`, { metadata: { annotations: { [discardStraysAnnotation]: ids } } }, merge);
     await report('VolumeInUse');
     assert.match((await discard('default_old')).text, /is using the stray volume default_old/);
     await report('Volume');

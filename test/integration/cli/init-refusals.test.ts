@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { encodeJoinToken } from '../../../src/api/formats/join-token.ts';
-import { initHost, planHeldMember } from '../../../src/cli/init/init.ts';
+import { initHost, planForExistingMember } from '../../../src/cli/init/init.ts';
 import { joinHost } from '../../../src/cli/join.ts';
 import { applyInitPlan } from '../../../src/cli/init/apply-init-plan.ts';
 import { initMember } from '../../../src/daemon/commands/init.ts';
@@ -65,11 +65,11 @@ describe('cli/init: where a member cannot be made', () => {
   });
 
   it('asks nothing on a host that is a member', () => {
-    assert.equal(planHeldMember({ dataDir }), undefined);
+    assert.equal(planForExistingMember({ dataDir }), undefined);
     const held = { name: 'n6', address: '192.0.2.6:8443' };
     writeFileSync(path.join(dataDir, 'config.json'), JSON.stringify({ id: '1', ...held }));
-    assert.deepEqual(planHeldMember({ dataDir }), { ...founding, ...held });
-    assert.equal(planHeldMember({ dataDir, preseed: '-' }), undefined);
+    assert.deepEqual(planForExistingMember({ dataDir }), { ...founding, ...held });
+    assert.equal(planForExistingMember({ dataDir, preseed: '-' }), undefined);
   });
 
   it("refuses a name that differs from the token's", async () => {

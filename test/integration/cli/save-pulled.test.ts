@@ -4,12 +4,12 @@ import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { savePulled } from '../../../src/cli/instance/shared/save-pulled.ts';
+import { savePulledFile } from '../../../src/cli/instance/shared/save-pulled-file.ts';
 
-describe('cli/instance/shared/save-pulled', () => {
+describe('cli/instance/shared/save-pulled-file', () => {
   let directory: string;
   const at = (name: string): string => join(directory, name);
-  const save = (name: string) => savePulled(Readable.from(['new']), at(name), 0o4700);
+  const save = (name: string) => savePulledFile(Readable.from(['new']), at(name), 0o4700);
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'muster-pulled-'));
@@ -36,7 +36,7 @@ describe('cli/instance/shared/save-pulled', () => {
       yield 'half';
       throw new Error('aborted');
     }
-    await assert.rejects(savePulled(Readable.from(cutOff()), at('mine'), 0o644), /was not written/);
+    await assert.rejects(savePulledFile(Readable.from(cutOff()), at('mine'), 0o644), /was not written/);
     assert.deepEqual([await readFile(at('mine'), 'utf8'), await readdir(directory)], ['old', ['mine']]);
   });
 

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
 
 import { systemClock } from '../../../src/base/clock.ts';
-import { peerProtocol, pinnedTlsOptions, presentedKey } from '../../../src/consensus/link/pinned-tls.ts';
+import { peerProtocol, pinnedTlsOptions, peerKeySha256 } from '../../../src/consensus/link/pinned-tls.ts';
 import { connectToPeer, createMemberContext } from '../../../src/consensus/peer/peer-tls.ts';
 import { createTestPki, type IssuedCertificate } from '../../support/certificates.ts';
 
@@ -35,7 +35,7 @@ describe('consensus/peer/peer-tls', () => {
       const stream = new TLSSocket(socket, { ...options, secureContext: contexts[resumed.length] });
       stream
         .on('error', () => stream.destroy())
-        .once('secure', () => stream.end(presentedKey(stream) ?? 'no key'));
+        .once('secure', () => stream.end(peerKeySha256(stream) ?? 'no key'));
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

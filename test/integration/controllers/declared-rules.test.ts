@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { type Conditioned, isTrue } from '../../../src/api/conditions.ts';
+import { type ObjectWithConditions, isTrue } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { identityOf } from '../../../src/api/identity.ts';
 import { hashTemplate } from '../../../src/api/instance/instance-set.ts';
@@ -65,7 +65,7 @@ describe('controllers: the rules that hold for every kind', function () {
   const run = (line: string, ...rest: string[]) => succeed(kubectl, [...line.split(' '), ...rest]);
   const apply = (...objects: object[]) =>
     succeed(kubectl, ['apply', '-f', '-'], objects.map((one) => JSON.stringify(one)).join('\n'));
-  const untilReady = <T extends Conditioned>(resource: Resource<T>, name: string) =>
+  const untilReady = <T extends ObjectWithConditions>(resource: Resource<T>, name: string) =>
     members.until(resource, name, ({ status }) => isTrue(status, 'Ready'));
   async function muster(line: string, input = '') {
     const { stderr, stdout } = await tryMuster(

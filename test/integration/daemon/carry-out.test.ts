@@ -8,7 +8,7 @@ import type { RotationStep } from '../../../src/api/cluster/authority.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { applyRotationStep } from '../../../src/membership/authority/apply-rotation-step.ts';
-import type { OpenRotation } from '../../../src/membership/authority/rotation-record.ts';
+import type { UnfinishedRotation } from '../../../src/membership/authority/rotation-record.ts';
 import { describeDataDir, type DataDir } from '../../../src/membership/files/data-dir.ts';
 import { createKubeconfigEditor } from '../../../src/membership/files/kubeconfig-file.ts';
 import {
@@ -49,7 +49,7 @@ describe('daemon: a member that carries out a step of an exchange', () => {
     await rm(root, { recursive: true, force: true });
   });
 
-  function rotationIn(step: RotationStep): OpenRotation {
+  function rotationIn(step: RotationStep): UnfinishedRotation {
     return {
       step,
       startedAt: '2026-01-01T00:00:00Z',

@@ -12,7 +12,7 @@ import {
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
 import { isReady } from '../../../src/api/instance/is-ready.ts';
-import { discardAnnotation } from '../../../src/api/names.ts';
+import { discardStraysAnnotation } from '../../../src/api/names.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { resetHost } from '../../../src/hostagent/reset-host.ts';
@@ -194,7 +194,7 @@ describe('daemon: a pool that all members share', function () {
       items.flatMap(({ status }) => status?.strays ?? []).map((stray) => stray.id),
       [id],
     );
-    await sim.patch(members, keeper, { metadata: { annotations: { [discardAnnotation]: id } } });
+    await sim.patch(members, keeper, { metadata: { annotations: { [discardStraysAnnotation]: id } } });
     await sim.until(members, keeper, ({ status }) => status?.strays === undefined);
     assert.deepEqual(readPool(), allOn('n3'));
   });

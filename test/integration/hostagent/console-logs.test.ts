@@ -18,7 +18,7 @@ import {
   formatMarks,
   maxMarks,
   parseMarks,
-  thinMarks,
+  downsampleTimeMarks,
 } from '../../../src/hostagent/instance/backend/console-log/marks.ts';
 import { readLog } from '../../../src/hostagent/instance/backend/console-log/read-log.ts';
 import type { LogOptions } from '../../../src/hostagent/instance/driver.ts';
@@ -124,7 +124,7 @@ describe('hostagent: the times of a console log', () => {
       checksum: 0,
       atMs: index < 100 ? index * 60_000 : 6_000_000 + index,
     }));
-    const thinned = parseMarks(formatMarks(thinMarks(marks)));
+    const thinned = parseMarks(formatMarks(downsampleTimeMarks(marks)));
     assert.deepEqual(
       [thinned.length, thinned.slice(0, 100), thinned.at(-1)],
       [3072, marks.slice(0, 100), marks.at(-1)],

@@ -9,7 +9,7 @@ import {
   type ContainerObserverDeps,
 } from '../../../src/hostagent/instance/lxc/container-observer.ts';
 import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
-import { LxcStates } from '../../../src/hostagent/instance/lxc/lxc-states.ts';
+import { LxcStateCache } from '../../../src/hostagent/instance/lxc/lxc-state-cache.ts';
 import { hasEndedByItself } from '../../../src/hostagent/instance/plan-with-restarts.ts';
 
 describe('looks at a container that others work on', () => {
@@ -17,12 +17,12 @@ describe('looks at a container that others work on', () => {
   const spec = { name, uid: 'u', epoch: 1 } as RuntimeSpec; // a look reads no more of it
   const { signal } = new AbortController();
   let directory: string;
-  let states: LxcStates;
+  let states: LxcStateCache;
   let begun: LxcState;
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'muster-looks-'));
-    states = new LxcStates(directory);
+    states = new LxcStateCache(directory);
     begun = { spec, start: { atMs: 1, bootId: await readBootId(), spec, attachments: {}, isOpen: true } };
     await states.save(name, begun);
   });

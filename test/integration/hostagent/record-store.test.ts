@@ -6,7 +6,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { createIdBook, type IdRecord } from '../../../src/hostagent/storage/id-book.ts';
+import { createIdBook, type IdRangeRecord } from '../../../src/hostagent/storage/id-book.ts';
 
 describe('hostagent/record-store, on a real directory', () => {
   let directory = '';
@@ -43,7 +43,7 @@ describe('hostagent/record-store, on a real directory', () => {
 
   it('lets volumes be made beside one whose ids cannot be read', async () => {
     const all = { base: 1_000_000, count: 65_536 * 10 };
-    const records = createRecordStore<IdRecord>(at('ids'));
+    const records = createRecordStore<IdRangeRecord>(at('ids'));
     const given = await createIdBook(all, records).take('a');
     writeFileSync(join(at('ids'), 'a.json'), '\0\0');
     const book = createIdBook(all, records);

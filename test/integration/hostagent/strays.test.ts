@@ -6,7 +6,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { discardAnnotation, forceRemovalAnnotation, instanceFinalizer } from '../../../src/api/names.ts';
+import { discardStraysAnnotation, forceRemovalAnnotation, instanceFinalizer } from '../../../src/api/names.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { InstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import { HealthMonitor } from '../../../src/hostagent/instance/health/health-monitor.ts';
@@ -17,15 +17,15 @@ import { volumeName } from '../../../src/hostagent/instance/names.ts';
 import { createSimInstanceDriver } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
 import { createBootOrder } from '../../../src/hostagent/instance/start/boot-order.ts';
 import { createRestartPolicy } from '../../../src/hostagent/instance/start/restart-policy.ts';
-import { StartGate } from '../../../src/hostagent/instance/start/start-gate.ts';
-import { OwnReports } from '../../../src/hostagent/instance/status/own-reports.ts';
+import { InstanceStartLock } from '../../../src/hostagent/instance/start/instance-start-lock.ts';
+import { OwnStatusWriteFilter } from '../../../src/hostagent/instance/status/own-status-write-filter.ts';
 import { createStrayList } from '../../../src/hostagent/instance/strays/stray-list.ts';
-import { Arrivals } from '../../../src/hostagent/move/arrivals.ts';
+import { IncomingMoveJobs } from '../../../src/hostagent/move/arrivals.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { Informer } from '../../../src/runtime/informer.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
-import { Drains } from '../../../src/hostagent/instance/drain/drains.ts';
+import { ConnectionDrainer } from '../../../src/hostagent/instance/drain/drains.ts';
 import { LivenessProbes } from '../../../src/hostagent/instance/liveness/liveness-probes.ts';
 import { noTrash } from '../../support/no-trash.ts';
 
@@ -49,7 +49,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
     const pool = { isThere: true, volumes: new Set([id]) };
     const list = (): string[] => (pool.isThere ? [...pool.volumes] : []);
     const disks: InstanceDisks = {
-      gate: new StartGate(),
+      gate: new InstanceStartLock(),
       isPoolMade: () => Promise.resolve(true),
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
       giveUp: () => Promise.resolve(),
@@ -105,7 +105,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
       trash: noTrash,
       restarts: createRestartPolicy(),
       driver,
-      drains: new Drains({ clock, events, driver, forwards: empty, networks: empty }),
+      drains: new ConnectionDrainer({ clock, events, driver, forwards: empty, networks: empty }),
       liveness: new LivenessProbes(clock, driver, () => undefined),
       health: new HealthMonitor({
         clock,
@@ -115,7 +115,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
         onChange: () => undefined,
       }),
       readHostBoot: () => Promise.resolve('first'),
-      ownReports: new OwnReports(),
+      ownReports: new OwnStatusWriteFilter(),
       guard: { list: () => new Map(), nowMs: () => 0 },
       readyProbes: { read: () => 0, forget: () => undefined },
       bootOrder: createBootOrder(clock, []),
@@ -123,7 +123,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
       findHeirObstacle: () => Promise.resolve(undefined),
       wake: () => undefined,
       inputSources: new InputSources(() => assert.fail('nothing is referenced'), clock, signal),
-      arrivals: new Arrivals(clock, signal),
+      arrivals: new IncomingMoveJobs(clock, signal),
       openLinkedSource: () => assert.fail('nothing moves here'),
       openRemoteSource: () => assert.fail('nothing moves here'),
       informers: {
@@ -166,7 +166,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
     const { cache, pool, records, run } = await open();
     assert.deepEqual(await run(), [id]);
     pool.isThere = false;
-    cache.member = buildMember({ [discardAnnotation]: id });
+    cache.member = buildMember({ [discardStraysAnnotation]: id });
     assert.deepEqual(await run(), []);
     cache.member = buildMember({});
     pool.isThere = true;

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { toCarried } from '../../../src/api/placement/move.ts';
+import { toMovingVolume } from '../../../src/api/placement/move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { packTexts } from '../../../src/base/tar/plain-files.ts';
@@ -30,7 +30,7 @@ describe('hostagent/volume/volume-copies', () => {
       move: { to: 'b', instance: 'db' },
     });
     const carrier = buildInstance('db', {
-      status: { move: { to: 'b', reason: 'Requested', volumes: [toCarried(volume)] } },
+      status: { move: { to: 'b', reason: 'Requested', volumes: [toMovingVolume(volume)] } },
     });
     const name = volumeIdOf(volume);
     const driver = createSimStorageDriver('dir', clock);

@@ -7,8 +7,8 @@ import { clusters } from '../../../src/api/generated/resources.ts';
 import { planPath } from '../../../src/api/plan.ts';
 import { isStoredSubresource } from '../../../src/apiserver/subresources/stored-subresources.ts';
 import { maxJsonValues } from '../../../src/base/json-limits.ts';
-import { groups } from '../../../src/lxd-api/routes.ts';
-import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { routeGroups } from '../../../src/lxd-api/routes.ts';
+import { createSelfSignedCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 import { listOf, mapOf } from '../../support/limits/large-objects.ts';
@@ -133,7 +133,7 @@ describe('limits: no request blocks a member', function () {
       pool: 'local',
       address: '192.0.2.7',
     };
-    const writes = groups
+    const writes = routeGroups
       .flatMap(({ routes }) => routes)
       .filter(({ method }) => ['PATCH', 'POST', 'PUT'].includes(method));
     /** They read no JSON. */
@@ -156,7 +156,7 @@ describe('limits: no request blocks a member', function () {
         await readFile(imageFile),
       );
       names['fingerprint'] = fingerprint;
-      const certificate = await signOwnCertificate(createPrivateKeyPem(), 'client', Date.now());
+      const certificate = await createSelfSignedCertificate(createPrivateKeyPem(), 'client', Date.now());
       await lxd.call('POST', '/1.0/certificates', { name: 'one', certificate });
       names['certificate'] = new X509Certificate(certificate).fingerprint256
         .replaceAll(':', '')

@@ -17,9 +17,9 @@ import {
   restrictions,
 } from '../../../src/api/generated/resources.ts';
 import { clusterName } from '../../../src/api/names.ts';
-import { takeSocket } from '../../../src/cli/adopt/access.ts';
+import { takeOverLxdSocket } from '../../../src/cli/adopt/access.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createSelfSignedCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -89,7 +89,7 @@ describe("LXD's API: access", function () {
 
   async function createLogin(): Promise<Login> {
     const key = createPrivateKeyPem();
-    return { key, cert: await signOwnCertificate(key, 'client', Date.now()) };
+    return { key, cert: await createSelfSignedCertificate(key, 'client', Date.now()) };
   }
 
   async function trust(name: string, projects: readonly string[]): Promise<Login> {
@@ -490,11 +490,11 @@ describe("LXD's API: access", function () {
   it('links an old socket path, unless a server still listens there', async () => {
     const old = path.join(member.cluster.root, 'old');
     const to = path.join(member.directory, 'unix.socket');
-    await assert.rejects(takeSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
+    await assert.rejects(takeOverLxdSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
     await mkdir(old);
-    await takeSocket(old, { to });
+    await takeOverLxdSocket(old, { to });
     assert.equal((await createLxdClient(path.join(old, 'unix.socket')).send('GET', '/1.0')).code, 200);
-    await takeSocket(old, { to, undo: true });
+    await takeOverLxdSocket(old, { to, undo: true });
     await assert.rejects(readlink(path.join(old, 'unix.socket')));
   });
 });

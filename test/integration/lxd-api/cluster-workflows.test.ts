@@ -5,7 +5,7 @@ import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import {
-  apiCertificatePlace,
+  apiCertificateSecretRef,
   parseApiCertificateSecret,
 } from '../../../src/membership/client/api-certificate-secret.ts';
 import { createTestPki } from '../../support/certificates.ts';
@@ -118,7 +118,7 @@ describe('lxd-api: a cluster with the real lxc', function () {
       await writeFile(at(name), pem);
     await fails(`lxc cluster update-certificate ${at('crt')} ${at('other')}`, /does not belong/);
     await run(`lxc cluster update-certificate ${at('crt')} ${at('key')}`);
-    const stored = await member().api.get(secrets, apiCertificatePlace, signal);
+    const stored = await member().api.get(secrets, apiCertificateSecretRef, signal);
     assert.deepEqual(stored && parseApiCertificateSecret(stored), { certPem, keyPem });
   });
 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { describeAudit } from '../../../src/daemon/run/audit-options.ts';
+import { buildAuditLogOptions } from '../../../src/daemon/run/audit-options.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
@@ -68,15 +68,15 @@ describe('daemon: logins and the audit log', function () {
   it('loads an audit policy from the data directory, and reports its errors', async () => {
     const root = await mkdtemp(path.join(tmpdir(), 'A3-policy-'));
     try {
-      assert.equal((await describeAudit({ root })).policy, undefined);
+      assert.equal((await buildAuditLogOptions({ root })).policy, undefined);
       const file = path.join(root, 'audit-policy.yaml');
       await writeFile(
         file,
         'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: Metadata, users: [olga] }]\n',
       );
-      assert.equal((await describeAudit({ root })).policy?.rules.length, 1);
+      assert.equal((await buildAuditLogOptions({ root })).policy?.rules.length, 1);
       await writeFile(file, 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: All }]\n');
-      await assert.rejects(describeAudit({ root }), /cannot use the audit policy .*audit-policy\.yaml/);
+      await assert.rejects(buildAuditLogOptions({ root }), /cannot use the audit policy .*audit-policy\.yaml/);
     } finally {
       await rm(root, { recursive: true, force: true });
     }

@@ -6,7 +6,7 @@ import { members } from '../../../src/api/generated/resources.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { reconcileCertificates } from '../../../src/membership/certificates/reconcile-certificates.ts';
-import { completeIdentity } from '../../../src/membership/files/complete-identity.ts';
+import { ensureControllerCertificate } from '../../../src/membership/files/ensure-controller-certificate.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { createKubeconfigEditor } from '../../../src/membership/files/kubeconfig-file.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
@@ -23,7 +23,7 @@ describe('membership: the renewal of the CA certificate', () => {
     assert.equal((await cluster.init('n1')).code, 0);
     const dataDir = describeDataDir(cluster.dataDir('n1'));
     const config = await cluster.config('n1');
-    await completeIdentity(dataDir, 'n1', clock);
+    await ensureControllerCertificate(dataDir, 'n1', clock);
     const keyPem = await readFile(dataDir.clusterKey, 'utf8');
     await writeFile(
       dataDir.clusterCert,

@@ -20,7 +20,7 @@ import {
 } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
 import {
-  apiCertificatePlace,
+  apiCertificateSecretRef,
   buildApiCertificateSecret,
   type CertificateFiles,
 } from '../../../src/membership/client/api-certificate-secret.ts';
@@ -134,7 +134,7 @@ describe('daemon: certificates', function () {
     await cluster.stop('n2');
     const newer = await issueChain('other.example.test');
     const { type, data } = buildApiCertificateSecret(newer);
-    await cluster.api('n1').mergePatch(secrets, apiCertificatePlace, { type, data }, {}, signal);
+    await cluster.api('n1').mergePatch(secrets, apiCertificateSecretRef, { type, data }, {}, signal);
     await waitUntilShown('n1', newer);
     await cluster.start('n2');
     await waitUntilShown('n2', newer);
@@ -145,7 +145,7 @@ describe('daemon: certificates', function () {
     const shown = await shownBy('n1');
     const wrong = { ...(await issueChain('third.example.test')), keyPem: createPrivateKeyPem() };
     const { data } = buildApiCertificateSecret(wrong);
-    await cluster.api('n2').mergePatch(secrets, apiCertificatePlace, { data }, {}, signal);
+    await cluster.api('n2').mergePatch(secrets, apiCertificateSecretRef, { data }, {}, signal);
     await waitUntilFound('the Member says so', async () => {
       const member = await cluster.api('n2').get(members, { name: 'n1' }, signal);
       const condition = findCondition(member?.status, 'APICertificateValid');

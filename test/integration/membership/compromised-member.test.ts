@@ -15,7 +15,7 @@ import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { joinPath } from '../../../src/membership/client/join-protocol.ts';
 import {
   signClientCertificate,
-  signOwnCertificate,
+  createSelfSignedCertificate,
   type KeyedCertificate,
 } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
@@ -147,7 +147,7 @@ describe('daemon: a member removed as compromised', function () {
         publicKey: publicKeyPemOf(hostKey),
         version: '0.1.0',
       };
-      const shown = { certPem: await signOwnCertificate(hostKey, name, now), keyPem: hostKey };
+      const shown = { certPem: await createSelfSignedCertificate(hostKey, name, now), keyPem: hostKey };
       return post(`${joinPath}/questions`, host, shown);
     };
     const { clusterId, id } = await cluster.config('n3');

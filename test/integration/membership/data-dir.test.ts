@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { clearDataDir, findForeignEntry } from '../../../src/daemon/data-dir-entries.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
-import { makePlaces } from '../../../src/hostagent/host-places.ts';
+import { createAgentDirectories } from '../../../src/hostagent/host-agent-paths.ts';
 
 describe('membership/files/data-dir: what the host agent made', () => {
   const held: { root?: string } = {};
@@ -13,7 +13,7 @@ describe('membership/files/data-dir: what the host agent made', () => {
 
   beforeEach(async () => {
     held.root = await mkdtemp(join(tmpdir(), 'muster-data-'));
-    await makePlaces(root());
+    await createAgentDirectories(root());
   });
   afterEach(() => rm(root(), { recursive: true, force: true }));
 

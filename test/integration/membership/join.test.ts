@@ -8,7 +8,7 @@ import { secrets } from '../../../src/api/builtin.ts';
 import { decodeJoinToken, encodeJoinToken } from '../../../src/api/formats/join-token.ts';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { lookUpQuestions } from '../../../src/membership/client/find-reachable-member.ts';
+import { fetchMemberConfigQuestions } from '../../../src/membership/client/find-reachable-member.ts';
 import { elapse } from '../../support/elapse.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
@@ -44,7 +44,7 @@ describe('daemon: init, token, join', function () {
   /** As "muster init" does, with the key that an attempt to join has left there, if there was one. */
   function askWith(token: string, keyPem?: string) {
     const asking = { token: decodeJoinToken(token), address: '127.0.0.1:9', keyPem };
-    return lookUpQuestions(asking, systemClock);
+    return fetchMemberConfigQuestions(asking, systemClock);
   }
 
   it('makes private keys readable only by their owner', async () => {
@@ -170,7 +170,7 @@ describe('daemon: init, token, join', function () {
     }).listen(0, '127.0.0.1');
     await once(proxy, 'listening');
     const addresses = ['127.0.0.1:1', `127.0.0.1:${(proxy.address() as AddressInfo).port}`];
-    return await lookUpQuestions(
+    return await fetchMemberConfigQuestions(
       {
         token: { ...token, addresses },
         address: '127.0.0.1:9',

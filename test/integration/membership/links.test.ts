@@ -6,10 +6,10 @@ import { text } from 'node:stream/consumers';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { isApiError } from '../../../src/api/api-error.ts';
-import { rotateAuthorityPath, type RotationAnswer } from '../../../src/api/cluster/authority.ts';
+import { rotateAuthorityPath, type RotationResponse } from '../../../src/api/cluster/authority.ts';
 import { configMaps, secrets } from '../../../src/api/builtin.ts';
 import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
-import { linkRecordPlace, readLinkRecord } from '../../../src/api/link/link-secrets.ts';
+import { linkRecordSecretName, readLinkRecord } from '../../../src/api/link/link-secrets.ts';
 import { memberServerName } from '../../../src/api/names.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
@@ -89,7 +89,7 @@ describe('daemon: links between two clusters of one member', function () {
   async function recordOf(side: Side, name: string) {
     const link = await hosts.api(side).get(clusterLinks, { name }, signal);
     assert(link !== undefined);
-    return readLinkRecord(link, await hosts.api(side).get(secrets, linkRecordPlace(name), signal));
+    return readLinkRecord(link, await hosts.api(side).get(secrets, linkRecordSecretName(name), signal));
   }
 
   async function listLinkSecrets(side: Side): Promise<readonly string[]> {
@@ -149,7 +149,7 @@ describe('daemon: links between two clusters of one member', function () {
 
   it('makes no new key and no token when its key is lost, and works again when that is back', async () => {
     const api = hosts.api('a');
-    const place = linkRecordPlace('b');
+    const place = linkRecordSecretName('b');
     const { metadata, ...lost } = (await api.get(secrets, place, signal)) ?? assert.fail('it has no key');
     await api.delete(secrets, place, {}, signal);
     await waitForLink(end('a', 'b'), 'KeyMissing');
@@ -284,7 +284,7 @@ describe('daemon: links between two clusters of one member', function () {
   it('is open to a host agent, which cannot read the key', async () => {
     const agent = { ...admin('b'), ...(await readIdentity(describeDataDir(hosts.dataDir('b')))).member };
     assert.match(JSON.stringify(await whoAmI(linkEndpoint(agent, 'a'))), /system:link:b/);
-    await assert.rejects(open(agent).get(secrets, linkRecordPlace('a'), signal), /forbidden/);
+    await assert.rejects(open(agent).get(secrets, linkRecordSecretName('a'), signal), /forbidden/);
   });
 
   it('goes one way only where it is unidirectional', async () => {
@@ -404,7 +404,7 @@ describe('daemon: links between two clusters of one member', function () {
         const body = { action: 'begin', endsInSeconds: 0 };
         await requestOnce(admin(side), { method: 'POST', path: rotateAuthorityPath, body }, 20_000, signal);
         await eventually('end of the exchange', 60_000, async () => {
-          const { exchange } = await requestOnce<RotationAnswer>(
+          const { exchange } = await requestOnce<RotationResponse>(
             admin(side),
             { method: 'GET', path: rotateAuthorityPath },
             5_000,

@@ -8,7 +8,7 @@ import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import {
   rotationCondition,
   rotateAuthorityPath,
-  type RotationAnswer,
+  type RotationResponse,
 } from '../../../src/api/cluster/authority.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
@@ -179,7 +179,7 @@ describe("daemon: exchanging the cluster's CA", function () {
   }
 
   async function viewOf() {
-    const { exchange } = await send<RotationAnswer>(
+    const { exchange } = await send<RotationResponse>(
       readKubeconfig(adminOf('n1')),
       'GET',
       rotateAuthorityPath,

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { WebSocket, WebSocketServer } from 'ws';
-import { noticeSilence } from '../../../src/runtime/notice-silence.ts';
+import { detectHungConnection } from '../../../src/runtime/detect-hung-connection.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-describe('runtime/notice-silence', () => {
+describe('runtime/detect-hung-connection', () => {
   let server: WebSocketServer;
   let near: WebSocket;
   let far: WebSocket;
@@ -18,7 +18,7 @@ describe('runtime/notice-silence', () => {
     near = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
     [[far]] = await Promise.all([once(server, 'connection') as Promise<[WebSocket]>, once(near, 'open')]);
     [clock, said] = [new FakeClock(), []];
-    noticeSilence(near, clock, ({ message }) => said.push(message));
+    detectHungConnection(near, clock, ({ message }) => said.push(message));
   });
   afterEach(() => {
     near.terminate();

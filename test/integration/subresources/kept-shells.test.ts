@@ -3,10 +3,10 @@ import { systemClock } from '../../../src/base/clock.ts';
 import type { InstanceDriver } from '../../../src/hostagent/instance/driver.ts';
 import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessions.ts';
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
-import { replayedBytes } from '../../../src/subresources/kept-shell.ts';
+import { replayBufferBytes } from '../../../src/subresources/detachable-shell.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
-import { maxKeptPerUser } from '../../../src/subresources/shell-registry.ts';
+import { maxShellsPerUser } from '../../../src/subresources/shell-registry.ts';
 import {
   musterPath,
   openShellSocket,
@@ -85,12 +85,12 @@ describe('subresources: shells that wait', function () {
 
   it('resumes after a lost connection with its last output, until it is closed normally', async () => {
     const first = await keep();
-    await first.type('a'.repeat(3 * replayedBytes));
+    await first.type('a'.repeat(3 * replayBufferBytes));
     await first.type('end');
     first.socket.terminate();
     const second = await keep();
     await second.type('!');
-    assert.equal(second.shown(), `${'a'.repeat(replayedBytes - 3)}end!`);
+    assert.equal(second.shown(), `${'a'.repeat(replayBufferBytes - 3)}end!`);
     second.socket.close(1001);
     await second.closed;
     const third = await keep();
@@ -152,7 +152,7 @@ describe('subresources: shells that wait', function () {
   it('refuses a bad id, a shell without a terminal, and one too many', async () => {
     for (const query of ['tty=true&keep=short', 'tty=true&keep=a/b/c/d/e/f', 'keep=abcdefgh'])
       await assert.rejects(open(query), /400/);
-    for (let count = 0; count < maxKeptPerUser; count += 1)
+    for (let count = 0; count < maxShellsPerUser; count += 1)
       (await keep(`number-${count}`)).socket.terminate();
     await assert.rejects(keep(), /429/);
     await waitOut();

@@ -6,7 +6,7 @@ import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
 import { backupSchedules } from '../../../src/api/generated/resources.ts';
-import type { BackupLabel } from '../../../src/backup/backup-index.ts';
+import type { BackupHeader } from '../../../src/backup/backup-index.ts';
 import { findCondaTool } from '../../support/clients/conda-tools.ts';
 import { runMuster, tryMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
@@ -30,7 +30,7 @@ describe('long: faults during incremental backups', function () {
   const muster = (...words: readonly string[]) => runMuster(client(), words);
   const list = async (place: string) =>
     (
-      JSON.parse(await muster('backup', 'list', place, '-o', 'json')) as { items: BackupLabel[] }
+      JSON.parse(await muster('backup', 'list', place, '-o', 'json')) as { items: BackupHeader[] }
     ).items.filter(({ state }) => state !== 'Unfinished');
   const mounted = (): string => path.join(cluster().directory, 'small');
   /** Rewrites every third file, so that a prune has to repack. */

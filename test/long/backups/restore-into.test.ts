@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { backupRestores, instances, storageVolumes } from '../../../src/api/generated/resources.ts';
-import { readStagingBytes } from '../../../src/daemon/backup/read-staging-bytes.ts';
+import { readDataDirFreeBytes } from '../../../src/daemon/backup/read-data-dir-free-bytes.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../../support/cluster.ts';
@@ -139,7 +139,7 @@ describe('long: restoring into the running cluster', function () {
 
   it('checks the space first', async () => {
     const endpoint = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
-    assert((await readStagingBytes(endpoint, neverAborted)) > 1024 ** 2);
+    assert((await readDataDirFreeBytes(endpoint, neverAborted)) > 1024 ** 2);
     await muster('storage create small btrfs size=256MiB');
     await cluster().kubectl(['wait', '--for=condition=Ready', 'storagepool/small', '--timeout=60s']);
     await runInside(cluster(), 'web2', 'dd if=/dev/urandom of=/large bs=1M count=260');

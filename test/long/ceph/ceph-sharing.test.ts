@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nameDraft } from '../../../src/hostagent/storage/mounted/disk-names.ts';
+import { nameTemporaryDisk } from '../../../src/hostagent/storage/mounted/disk-names.ts';
 import { useCephHosts } from '../../support/ceph/ceph-hosts.ts';
 import { describeCapsInOsdPool } from '../../support/ceph/ceph-users.ts';
 import { CutCommands } from '../../support/contracts/cut-commands.ts';
@@ -38,7 +38,7 @@ describe('long: sharing a Ceph', () => {
 
     it('is created although a lost rbd process still watches its incomplete image', async () => {
       const other = 'default_other_1';
-      const draft = nameDraft(on().pool, other);
+      const draft = nameTemporaryDisk(on().pool, other);
       await rbd(`create ${draft} --size 8M`);
       const place = ['--pool', 'both', '--namespace', `muster-${on().pool.uid}`];
       const watcher = spawn('rbd', ['--conf', open().ceph.configFile, 'watch', draft, ...place]);

@@ -1,5 +1,5 @@
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
-import { aboutSnapshot } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { toSnapshotCall } from '../../../src/hostagent/transfer/volume-transfer.ts';
 import { useCephHosts } from '../../support/ceph/ceph-hosts.ts';
 import { describeKilledSteps } from '../../support/contracts/killed-steps-contract.ts';
 
@@ -14,7 +14,7 @@ const onlyLooks = /^(cat|ls|stat|\S+ look) /;
 const sendingSnapshot = (driver: StorageDriver): StorageDriver => ({
   ...driver,
   send: (pool, sending, signal) =>
-    driver.send(pool, { ...sending, call: aboutSnapshot(sending.call, 'first') }, signal),
+    driver.send(pool, { ...sending, call: toSnapshotCall(sending.call, 'first') }, signal),
 });
 
 describe('long: the driver cephfs, cut off', function () {

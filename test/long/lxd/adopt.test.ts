@@ -4,7 +4,7 @@ import { statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { images, instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
-import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createSelfSignedCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
 import { usePrompt } from '../../support/clients/prompt.ts';
 import { useTestCluster } from '../../support/cluster.ts';
@@ -190,7 +190,7 @@ for (const kind of ['lxd', 'incus'] as const) {
 
     it('keeps a trusted client working, with its projects', async () => {
       const file = path.join(cluster().directory, 'client.crt');
-      await writeFile(file, await signOwnCertificate(createPrivateKeyPem(), 'ci', Date.now()));
+      await writeFile(file, await createSelfSignedCertificate(createPrivateKeyPem(), 'ci', Date.now()));
       await lxc(
         `config trust ${kind === 'incus' ? 'add-certificate' : 'add'} ${file} --name ci --restricted --projects default`,
       );

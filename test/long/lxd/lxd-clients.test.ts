@@ -13,7 +13,7 @@ import { imageFile } from '../../../scripts/demo/demo-lab.ts';
 import { startLxcfs, stopLxcfs } from '../../../scripts/lab/lxcfs.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createSelfSignedCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -181,7 +181,7 @@ describe("long: other clients of LXD's API", function () {
     await lxc('launch base held');
     const { address, dataDirectory } = cluster().lab.member(1);
     const key = createPrivateKeyPem();
-    const cert = await signOwnCertificate(key, 'eve', Date.now());
+    const cert = await createSelfSignedCertificate(key, 'eve', Date.now());
     await lxc(`config trust add ${await save('eve.crt', cert)} --name eve --restricted --projects default`);
     const ca = await readFile(path.join(dataDirectory, 'cluster.crt'), 'utf8');
     const sent = request(`https://${address}/1.0/instances/held/exec`, {

@@ -4,7 +4,7 @@ import { describeHub } from '../../../scripts/lab/spec.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { InstanceStatus } from '../../../src/api/generated/instance.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { marks } from '../../../src/cli/doctor/test-guest.ts';
+import { serialOutputMarkers } from '../../../src/cli/doctor/test-guest.ts';
 import { eventually } from '../../support/eventually.ts';
 import { suite } from '../../support/stock-host/build-disk.ts';
 import { counterGuest, driveHosts } from '../../support/stock-host/drive-hosts.ts';
@@ -39,7 +39,7 @@ describe(`long: two emulated Debian hosts (${suite}) with Linux's NFS client, wh
     );
     assert.equal(await inside('box', 'cat /word'), word);
     await eventually('the guest finds its earlier count', stepMs, async () =>
-      assert((await readLog('vm')).trimEnd().endsWith(marks.bad)),
+      assert((await readLog('vm')).trimEnd().endsWith(serialOutputMarkers.bad)),
     );
   }
 

@@ -2,10 +2,10 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, members } from '../../../src/api/generated/resources.ts';
 import { isHeldForHandover } from '../../../src/api/placement/move.ts';
 import { findStartObstacle } from '../../../src/hostagent/instance/start/start-obstacle.ts';
-import type { Guard } from '../../../src/hostagent/lease/guard.ts';
+import type { LeaseWatchdog } from '../../../src/hostagent/lease/guard.ts';
 import { announceShutdown } from '../../../src/hostagent/lease/lease-agent.ts';
 import { renewLeases } from '../../../src/hostagent/lease/run-leases.ts';
-import { createSimGuard } from '../../../src/hostagent/lease/sim-guard.ts';
+import { createSimLeaseWatchdog } from '../../../src/hostagent/lease/sim-guard.ts';
 import { buildCondition, neverAborted } from '../../support/build-objects.ts';
 import type { Run } from '../../support/runs/find-overlaps.ts';
 import { ignoreRefusal, SimProcess, type Stage } from './process.ts';
@@ -21,7 +21,7 @@ export class SimHost {
   readonly #stage: Stage;
   readonly #running = new Map<string, Run>();
   readonly #endedByItself = new Set<string>();
-  #guard: Guard;
+  #guard: LeaseWatchdog;
 
   constructor(stage: Stage, name: string) {
     this.name = name;
@@ -81,10 +81,10 @@ export class SimHost {
   }
 
   /** Its clock is up to a tenth off, and a kill takes up to two seconds. */
-  #createGuard(): Guard {
+  #createGuard(): LeaseWatchdog {
     const { clock, random } = this.#stage;
     const speed = random.between(90, 110) / 100;
-    return createSimGuard(
+    return createSimLeaseWatchdog(
       {
         monotonicMs: () => clock.now() * speed,
         after: (ms, callback) => clock.after(ms / speed + random.between(0, 2_000), callback),

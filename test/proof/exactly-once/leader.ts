@@ -3,7 +3,7 @@ import { clusters, instances, members } from '../../../src/api/generated/resourc
 import { Healer } from '../../../src/controllers/healing/healer.ts';
 import { evaluateHealable } from '../../../src/reconcilers/healing/healable.ts';
 import { move } from '../../../src/reconcilers/instance/move.ts';
-import { unavailability } from '../../../src/reconcilers/member/availability.ts';
+import { findUnschedulableReason } from '../../../src/reconcilers/member/availability.ts';
 import type { MoveDeps } from '../../../src/reconcilers/move/move-deps.ts';
 import { commit } from '../../../src/runtime/commit.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -41,7 +41,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
       }),
     findPlace() {
       const [found] = random.shuffle(
-        process.cached(members).filter((one) => unavailability(one) === undefined),
+        process.cached(members).filter((one) => findUnschedulableReason(one) === undefined),
       );
       if (found === undefined) return { kind: 'none', reason: 'NoSuitableMember', message: '' };
       return { kind: 'found', member: found.metadata.name, message: '' };

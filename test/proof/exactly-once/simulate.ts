@@ -1,6 +1,6 @@
 import { formatTimestamp } from '../../../src/api/formats/timestamp.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
-import { findOutage } from '../../../src/api/healing/outage.ts';
+import { findOutageStartTime } from '../../../src/api/healing/outage.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { clusterName, fencedAnnotation } from '../../../src/api/names.ts';
 import { buildCondition, buildInstance, buildMember } from '../../support/build-objects.ts';
@@ -120,7 +120,7 @@ async function befall({ clock, random, store }: Stage, host: SimHost): Promise<v
     await store.mergePatch(
       members,
       host,
-      { metadata: { annotations: { [fencedAnnotation]: findOutage(member) } } },
+      { metadata: { annotations: { [fencedAnnotation]: findOutageStartTime(member) } } },
       {},
     );
   }

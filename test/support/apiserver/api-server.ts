@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { type ApiServer, type ApiServerDeps, createApiServer } from '../../../src/apiserver/api-server.ts';
 import type { CustomResourceDefinition } from '../../../src/api/builtin.ts';
-import { trustSchemas } from '../../../src/apiserver/schema/definition/check-version.ts';
+import { skipValidationOfSchemas } from '../../../src/apiserver/schema/definition/check-version.ts';
 import { encodeJson } from '../../../src/apiserver/schema/encode-json.ts';
 import { signClientCertificate } from '../../../src/membership/pki/certificates.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -115,7 +115,7 @@ async function installDefinitions(url: string, tls: TestTls): Promise<void> {
     const definition = load(
       readFileSync(join(definitionsDirectory, file), 'utf8'),
     ) as CustomResourceDefinition;
-    trustSchemas(definition.spec.versions); // as a leader does
+    skipValidationOfSchemas(definition.spec.versions); // as a leader does
     const answer = await api.send('POST', definitionsPath, definition);
     if (answer.code !== 201) throw new Error(`${file} is refused: ${encodeJson(answer.body)}`);
   }

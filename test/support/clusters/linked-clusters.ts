@@ -6,7 +6,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import type { ClusterLink } from '../../../src/api/generated/cluster-link.ts';
 import { clusterLinks } from '../../../src/api/generated/resources.ts';
 import { buildLinkTokenSecret, readLinkTokenSecret } from '../../../src/api/link/link-secrets.ts';
-import { linkTokenPlace } from '../../../src/api/link/link.ts';
+import { linkTokenSecretName } from '../../../src/api/link/link.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { useTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
@@ -96,7 +96,7 @@ export async function linkClusters(issuer: LinkEnd, taker: LinkEnd): Promise<voi
 export async function issueLinkToken(end: LinkEnd): Promise<string> {
   await createLink(end);
   await waitForLink(end, 'TokenIssued');
-  const token = readLinkTokenSecret(await end.api.get(secrets, linkTokenPlace(end.name), signal));
+  const token = readLinkTokenSecret(await end.api.get(secrets, linkTokenSecretName(end.name), signal));
   assert(token !== undefined);
   return token;
 }
@@ -104,7 +104,7 @@ export async function issueLinkToken(end: LinkEnd): Promise<string> {
 export async function takeLinkToken(end: LinkEnd, token: string): Promise<void> {
   const link = await createLink({
     ...end,
-    spec: { ...end.spec, tokenSecret: linkTokenPlace(end.name).name },
+    spec: { ...end.spec, tokenSecret: linkTokenSecretName(end.name).name },
   });
   await end.api.apply(
     secrets,

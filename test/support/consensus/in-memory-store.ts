@@ -1,5 +1,5 @@
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
-import { decide, startDraft } from '../../../src/consensus/store/leading/decide.ts';
+import { evaluateTransaction, startPendingBatch } from '../../../src/consensus/store/leading/decide.ts';
 import { readStatistics } from '../../../src/consensus/store/read-statistics.ts';
 import { StoreState } from '../../../src/consensus/store/state/store-state.ts';
 import type {
@@ -78,9 +78,9 @@ export class InMemoryStore implements WritableStore {
       throw new ConsensusError('Fenced', `committing for term ${transaction.term}`);
     }
     this.#transactions += 1;
-    const draft = startDraft(this.#state.revision);
+    const draft = startPendingBatch(this.#state.revision);
     const read = (key: string): StoredEntry | undefined => this.#state.get(key);
-    const { result, write } = decide(transaction, `transaction-${this.#transactions}`, draft, read);
+    const { result, write } = evaluateTransaction(transaction, `transaction-${this.#transactions}`, draft, read);
     if (write !== undefined) this.#state.apply([write]);
     return result;
   }

@@ -9,9 +9,9 @@ import type { StoredFile } from '../../../src/backup/backup-index.ts';
 import type { DiskWarning } from '../../../src/backup/backup-writer.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { Repository } from '../../../src/backup/restic/repository.ts';
-import { savePieces } from '../../../src/daemon/backup/save-pieces.ts';
+import { saveDiskIncrementally } from '../../../src/daemon/backup/save-disk-incrementally.ts';
 import type { SnapshotRef } from '../../../src/hostagent/storage/driver.ts';
-import type { TrackedSnapshot } from '../../../src/hostagent/storage/tracked-snapshot.ts';
+import type { ChangeTrackedSnapshot } from '../../../src/hostagent/storage/change-tracked-snapshot.ts';
 import type { TransferEnd } from './transfer-contract.ts';
 
 const work = { signal: new AbortController().signal, onProgress: () => undefined };
@@ -26,10 +26,10 @@ export async function openDiskBackups() {
   const warnings: DiskWarning[] = [];
   const read = (saved: StoredFile) => buffer(new BackupDirectory(backupStore, 'id').read(saved, work.signal));
 
-  function saveOpened(snapshot: TrackedSnapshot, schedule = 'hourly') {
+  function saveOpened(snapshot: ChangeTrackedSnapshot, schedule = 'hourly') {
     const disk = { snapshot, pool: 'pool', volume: 'volume', file: 'disk.pieces', metadata: Buffer.alloc(0) };
     const warn = (warning: DiskWarning) => void warnings.push(warning);
-    return savePieces({ ...disk, label: { id: 'id', schedule }, repository, workDirectory, warn }, work);
+    return saveDiskIncrementally({ ...disk, label: { id: 'id', schedule }, repository, workDirectory, warn }, work);
   }
 
   return {

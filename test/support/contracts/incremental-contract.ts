@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import {
-  aboutSnapshot,
+  toSnapshotCall,
   readOffer,
-  type Reception,
+  type ReceiveVolumeRequest,
   type VolumeSource,
 } from '../../../src/hostagent/transfer/volume-transfer.ts';
 import { createRandom } from '../../proof/random.ts';
@@ -45,7 +45,7 @@ async function takeSnapshot(end: TransferEnd, snapshot: string) {
 function openSource({ driver, pool }: TransferEnd, snapshot?: string) {
   const seen = { bytes: 0, isCompared: false };
   const source: VolumeSource = async function* (asked, until, input) {
-    const call = snapshot === undefined ? asked : aboutSnapshot(asked, snapshot);
+    const call = snapshot === undefined ? asked : toSnapshotCall(asked, snapshot);
     seen.isCompared ||= 'isCompared' in call;
     for await (const chunk of driver.send(pool, { volume: sent, call, input }, until)) {
       seen.bytes += chunk.length;
@@ -56,7 +56,7 @@ function openSource({ driver, pool }: TransferEnd, snapshot?: string) {
 }
 
 /** Returns the bytes that were sent. */
-async function transfer(from: TransferEnd, to: TransferEnd, how: Partial<Reception>, snapshot?: string) {
+async function transfer(from: TransferEnd, to: TransferEnd, how: Partial<ReceiveVolumeRequest>, snapshot?: string) {
   const { source, seen } = openSource(from, snapshot);
   const offer = { ...(await readOffer(source, signal)), snapshots: [] };
   const reception = { volume: sent, tag: 'test', isChanging: false, ...how, source, offer };
@@ -142,7 +142,7 @@ function describeBackups(here: () => TransferEnd, there: () => TransferEnd, roun
 function describeTransfers(here: () => TransferEnd, there: () => TransferEnd, rounds: number): void {
   it('starts each standby copy, the move to it and the way back from the nearest copy', async () => {
     const random = createRandom(seed);
-    const check = async (from: TransferEnd, to: TransferEnd, how: Partial<Reception>): Promise<void> => {
+    const check = async (from: TransferEnd, to: TransferEnd, how: Partial<ReceiveVolumeRequest>): Promise<void> => {
       // rsync finds no renamed file.
       const edits = drawEdits(random, 7).replace(/^mv large.*/m, ':');
       await runInVolume(from, sent, edits);

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { networkSettings } from '../../../src/api/defaults.ts';
 import type { NetworkBridge } from '../../../src/api/generated/network.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { Claims } from '../../../src/reconcilers/network/claims.ts';
-import { joined } from '../../../src/reconcilers/network/joined.ts';
+import { AllocationRegistry } from '../../../src/reconcilers/network/claims.ts';
+import { tunnelMeshStep } from '../../../src/reconcilers/network/joined.ts';
 import { buildMember, buildNetwork, runStep } from '../build-objects.ts';
 import { eventually } from '../eventually.ts';
 import { openBridgeLab, type BridgeLab } from '../host/bridge-lab.ts';
@@ -36,7 +36,7 @@ export function describeJoinedBridge(
 
     async function keepOn(count: number): Promise<void> {
       const listMembers = () => members.slice(0, count).map(({ name }) => buildMember(name));
-      await runStep(joined, network, { claims: new Claims(), listMembers, listInstanceAddresses: () => [] });
+      await runStep(tunnelMeshStep, network, { claims: new AllocationRegistry(), listMembers, listInstanceAddresses: () => [] });
       for (const host of lab.hosts.slice(0, count)) await host.keep(network);
     }
     const untilReaches = (from: string, to: string) =>

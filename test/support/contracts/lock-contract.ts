@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats, type BackupHeader } from '../../../src/backup/backup-index.ts';
 import type { BackupStore, BucketAccess } from '../../../src/backup/backup-store.ts';
 import { nameBackup } from '../../../src/backup/catalog.ts';
-import { lockBackups, requireVersions, type LockOrder } from '../../../src/backup/lock/lock-backups.ts';
-import { listWithLocked, findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
-import { openPlacedBackup } from '../../../src/backup/open-place.ts';
+import { lockBackups, requireVersionedStore, type LockRequest } from '../../../src/backup/lock/lock-backups.ts';
+import { listBackupsIncludingLocked, findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
+import { openBackupAtDestination } from '../../../src/backup/open-backup-destination.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -19,14 +19,14 @@ const dayMs = 86_400_000;
 const report = () => Promise.resolve();
 
 /** Writes a backup whose store is `content`, and removes the schedule's others. */
-export async function writeBackup(backupStore: BackupStore, content: string, own: Partial<BackupLabel> = {}) {
-  const label: BackupLabel = {
+export async function writeBackup(backupStore: BackupStore, content: string, own: Partial<BackupHeader> = {}) {
+  const label: BackupHeader = {
     id: nameBackup('offsite', Date.now()),
     startedAt: new Date().toISOString(),
     clusterId: 'c',
     schedule: 'offsite',
     isEncrypted: false,
-    format: labelFormats.Incremental,
+    format: backupHeaderFormats.Incremental,
     state: 'Unfinished',
     ...own,
   };
@@ -48,9 +48,9 @@ export async function writeBackup(backupStore: BackupStore, content: string, own
 }
 
 /** Also returns the paths whose locks were set. */
-export async function lockBackup(backupStore: BackupStore, label: BackupLabel, own: Partial<LockOrder> = {}) {
+export async function lockBackup(backupStore: BackupStore, label: BackupHeader, own: Partial<LockRequest> = {}) {
   const paths: string[] = [];
-  const versions = requireVersions(backupStore);
+  const versions = requireVersionedStore(backupStore);
   const lock: typeof versions.lock = (version, ...rest) => {
     paths.push(version.path);
     return versions.lock(version, ...rest);
@@ -70,8 +70,8 @@ export async function lockBackup(backupStore: BackupStore, label: BackupLabel, o
   return { ...(await lockBackups(order, signal)), paths };
 }
 
-async function readBackup(backupStore: BackupStore, { id }: BackupLabel): Promise<string> {
-  const { directory, index } = await openPlacedBackup({ backupStore, key: undefined }, id, signal);
+async function readBackup(backupStore: BackupStore, { id }: BackupHeader): Promise<string> {
+  const { directory, index } = await openBackupAtDestination({ backupStore, key: undefined }, id, signal);
   return text(directory.read(index.store, signal));
 }
 
@@ -84,7 +84,7 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
   }
 
   it('refuses a bucket without Object Lock by its name', async () => {
-    const versions = requireVersions(openS3Store(server().plain, server().access));
+    const versions = requireVersionedStore(openS3Store(server().plain, server().access));
     await assert.rejects(
       versions.requireObjectLock(signal),
       /bucket backups on .* cannot lock backups: use a bucket/,
@@ -120,10 +120,10 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
 
   it('extends the locks of a retained backup that someone else has deleted', async () => {
     const { backupStore } = await open('deleted');
-    const first = await writeBackup(backupStore, 'first', { format: labelFormats.Full });
+    const first = await writeBackup(backupStore, 'first', { format: backupHeaderFormats.Full });
     const { versionList: previous } = await lockBackup(backupStore, first);
     await backupStore.remove(first.id, 'backup.json', signal);
-    const second = await writeBackup(backupStore, 'second', { format: labelFormats.Full });
+    const second = await writeBackup(backupStore, 'second', { format: backupHeaderFormats.Full });
     const { paths } = await lockBackup(backupStore, second, {
       previous,
       lockDays: 4,
@@ -134,20 +134,20 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
 
   it('accepts locks that are longer than its period', async () => {
     const { backupStore } = await open('shortened');
-    const label = await writeBackup(backupStore, 'kept', { format: labelFormats.Full });
+    const label = await writeBackup(backupStore, 'kept', { format: backupHeaderFormats.Full });
     const { lockedUntil } = await lockBackup(backupStore, label, { lockDays: 8 });
     assert.equal((await lockBackup(backupStore, label)).lockedUntil, lockedUntil);
   });
 
   it('reads the first backup of an ID, after a false one was locked under that ID', async () => {
     const { place, access, backupStore } = await open('replaced');
-    const label = await writeBackup(backupStore, 'genuine', { format: labelFormats.Full });
+    const label = await writeBackup(backupStore, 'genuine', { format: backupHeaderFormats.Full });
     await lockBackup(backupStore, label);
     await destroyBackups(place, access);
     await delay(1_000);
     await lockBackup(backupStore, await writeBackup(backupStore, 'false', label), { lockDays: 2 });
     assert.equal(await readBackup(backupStore, label), 'genuine');
-    const { backups, suspicion } = await listWithLocked(backupStore, signal, (line) => assert.fail(line));
+    const { backups, suspicion } = await listBackupsIncludingLocked(backupStore, signal, (line) => assert.fail(line));
     assert.deepEqual(
       backups.map(({ sizeBytes }) => sizeBytes),
       ['genuine'.length],

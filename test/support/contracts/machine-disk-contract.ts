@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { spaceForDisk } from '../../../src/hostagent/storage/space-for-disk.ts';
+import { fileSystemSizeForDiskFile } from '../../../src/hostagent/storage/file-system-size-for-disk-file.ts';
 import { runInVolume, type TransferEnd } from './transfer-contract.ts';
 
 const signal = new AbortController().signal;
@@ -31,7 +31,7 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
       const image = { path: join(directory, 'image.qcow2'), compression: 'disk' } as const;
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
-      const sizeBytes = spaceForDisk({ diskBytes: 8 * mib });
+      const sizeBytes = fileSystemSizeForDiskFile({ diskBytes: 8 * mib });
       const createWithin = (maxBytes: number) =>
         apply({
           action: 'createVolume',

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StorageStep, VolumeOrigin } from '../../../src/hostagent/storage/driver.ts';
 import { findRawDevice } from '../../../src/hostagent/storage/raw/raw-device.ts';
-import { spaceForDisk } from '../../../src/hostagent/storage/space-for-disk.ts';
+import { fileSystemSizeForDiskFile } from '../../../src/hostagent/storage/file-system-size-for-disk-file.ts';
 import {
-  aboutSnapshot,
+  toSnapshotCall,
   endTransfer,
   readOffer,
-  type Reception,
+  type ReceiveVolumeRequest,
   type VolumeOffer,
   type VolumeSource,
 } from '../../../src/hostagent/transfer/volume-transfer.ts';
@@ -52,7 +52,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
     const create = (volume: string, from: VolumeOrigin, space: typeof disk | undefined) =>
       apply({
         action: 'createVolume',
-        volume: { name: volume, from, disk: space, sizeBytes: spaceForDisk(disk) },
+        volume: { name: volume, from, disk: space, sizeBytes: fileSystemSizeForDiskFile(disk) },
       });
     const remove = (volume: string, end = open()) => apply({ action: 'deleteVolume', name: volume }, end);
     const sourceOf =
@@ -65,7 +65,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       to: TransferEnd,
       volume: string,
       source: VolumeSource,
-      how: Partial<Reception> = {},
+      how: Partial<ReceiveVolumeRequest> = {},
       changes: Partial<VolumeOffer> = {},
     ): Promise<void> {
       const offer = { ...(await readOffer(source, signal)), ...changes };
@@ -162,7 +162,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
 
     it('takes a snapshot of another cluster, but none that is larger than itself', async () => {
       const source: VolumeSource = (call, ...rest) =>
-        sourceOf(openFiles(), name)(aboutSnapshot(call, 'first'), ...rest);
+        sourceOf(openFiles(), name)(toSnapshotCall(call, 'first'), ...rest);
       const foreign = { volume: name, snapshot: 'foreign' };
       await apply({ action: 'createSnapshot', ...foreign, from: { kind: 'foreign', source, isDisk: true } });
       await apply({ action: 'restoreSnapshot', ...foreign });

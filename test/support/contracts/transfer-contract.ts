@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { countIds } from '../../../src/hostagent/id-map.ts';
-import { asRootOf } from '../../../src/hostagent/storage/content/as-root-of.ts';
+import { idCountFromOwnerGid } from '../../../src/hostagent/id-map.ts';
+import { asContainerRoot } from '../../../src/hostagent/storage/content/as-container-root.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import {
-  aboutSnapshot,
+  toSnapshotCall,
   endTransfer,
   readOffer,
   type VolumeSource,
@@ -52,9 +52,9 @@ export async function runInVolume(
     directory,
     owner,
     storedAs: statSync(rootfs).uid,
-    ids: { base: owner || 1_000_000, count: countIds(owner, statSync(directory).gid) },
+    ids: { base: owner || 1_000_000, count: idCountFromOwnerGid(owner, statSync(directory).gid) },
   };
-  const { program, args } = asRootOf(tree, ['sh', '-ec', `cd "$0"; ${script}`, rootfs]);
+  const { program, args } = asContainerRoot(tree, ['sh', '-ec', `cd "$0"; ${script}`, rootfs]);
   return execFileSync(program, args, { encoding: 'utf8' });
 }
 
@@ -159,7 +159,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
           yield state();
           return;
         }
-        for await (const chunk of sourceOf(from())(aboutSnapshot(call, snapshot), until, input)) {
+        for await (const chunk of sourceOf(from())(toSnapshotCall(call, snapshot), until, input)) {
           bytes += chunk.length;
           yield chunk;
         }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StorageStep, VolumeOrigin, VolumeSpec } from '../../../src/hostagent/storage/driver.ts';
-import { aboutSnapshot, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { toSnapshotCall, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
 import {
   received,
   runInVolume,
@@ -234,7 +234,7 @@ function describeCase(
 
   it(`${isPrivileged ? 'and refuses it to' : 'in a snapshot of'} a linked cluster`, async () => {
     await create(to(), { name: received, from: { kind: 'nothing' }, ...shape });
-    const source: VolumeSource = (call, ...rest) => sourceOf(from())(aboutSnapshot(call, 's'), ...rest);
+    const source: VolumeSource = (call, ...rest) => sourceOf(from())(toSnapshotCall(call, 's'), ...rest);
     const there = { ...snapshot, volume: received };
     const taking = apply(to(), {
       action: 'createSnapshot',
@@ -251,7 +251,7 @@ function describeCase(
   if (isPrivileged) {
     it('in a snapshot of another namespace that may have privileged containers', async () => {
       await create(to(), { name: received, from: { kind: 'nothing' }, ...shape });
-      const source: VolumeSource = (call, ...rest) => sourceOf(from())(aboutSnapshot(call, 's'), ...rest);
+      const source: VolumeSource = (call, ...rest) => sourceOf(from())(toSnapshotCall(call, 's'), ...rest);
       const there = { ...snapshot, volume: received };
       const origin = { kind: 'foreign', source, isDisk: false, isTrusted: true } as const;
       await apply(to(), { action: 'createSnapshot', ...there, from: origin });

@@ -14,7 +14,7 @@ import { resourcePath } from '../../../src/api/resource.ts';
 import { compilePlacementExpression } from '../../../src/apiserver/cel/placement-expression.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { Departures } from '../../../src/consensus/membership/departures.ts';
+import { AnnouncedShutdowns } from '../../../src/consensus/membership/departures.ts';
 import { createControllers } from '../../../src/controllers/create-controllers.ts';
 import { createControllerInformers } from '../../../src/controllers/informers.ts';
 import type { DatabaseControl, DatabaseNode } from '../../../src/controllers/views/database-view.ts';
@@ -180,7 +180,7 @@ export function createDatabase(
       return Promise.resolve();
     },
     lastHeard,
-    departures: new Departures(systemClock),
+    departures: new AnnouncedShutdowns(systemClock),
     subscribe: () => () => undefined,
   };
 }

@@ -3,7 +3,7 @@ import type { DisruptionBudget } from '../../../src/api/generated/disruption-bud
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import { evacuationMode } from '../../../src/api/placement/evacuation.ts';
-import type { Entry } from '../../../src/reconcilers/maintenance/plan.ts';
+import type { InstancePlanEntry } from '../../../src/reconcilers/maintenance/plan.ts';
 import type { RebalanceDeps } from '../../../src/reconcilers/maintenance/rebalance.ts';
 import { buildCondition, buildInstance, type Differences } from '../build-objects.ts';
 
@@ -59,7 +59,7 @@ export const nowhere: Partial<RebalanceDeps> = {
   findPlace: () => ({ kind: 'none', reason: '', message: 'no room' }),
 };
 
-export function describeEntries(entries: readonly Entry[]): string {
+export function describeEntries(entries: readonly InstancePlanEntry[]): string {
   return entries
     .map(({ stage, action, to, change, message }) =>
       [stage, action, to, change?.move?.cold && 'cold', message && `(${message})`].filter(Boolean).join(' '),

@@ -11,8 +11,8 @@ import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { compilePlacementExpression } from '../../../src/apiserver/cel/placement-expression.ts';
 import type { ControllerInformers } from '../../../src/controllers/informers.ts';
-import { createBookkeeping } from '../../../src/controllers/views/bookkeeping.ts';
-import { createPlaceFinder } from '../../../src/controllers/views/place-finder.ts';
+import { createPlacementAccounting } from '../../../src/controllers/views/bookkeeping.ts';
+import { createPlacementFinder } from '../../../src/controllers/views/place-finder.ts';
 import { createReferences } from '../../../src/controllers/views/references.ts';
 import { buildMember, buildNetwork, buildPool, buildProfile, type Differences } from '../build-objects.ts';
 import { InformerCache } from './informer-cache.ts';
@@ -73,10 +73,10 @@ export function createPlacementWorld(members: readonly Member[], placement: Clus
   caches.profiles.put(profile);
   const informers = caches as unknown as ControllerInformers; // the other kinds are not asked for
   const references = createReferences(informers);
-  const books = createBookkeeping(informers, references);
+  const books = createPlacementAccounting(informers, references);
   return {
     ...caches,
     ...books,
-    findPlace: createPlaceFinder({ ...books, informers, references }, compilePlacementExpression),
+    findPlace: createPlacementFinder({ ...books, informers, references }, compilePlacementExpression),
   };
 }

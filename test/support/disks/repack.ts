@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { openBackup } from '../../../src/cli/import/open-backup.ts';
-import { readTool } from '../../../src/cli/import/read-tool.ts';
+import { streamProgramOutput } from '../../../src/cli/import/stream-program-output.ts';
 import { openSpool } from '../../../src/cli/import/scratch-file.ts';
 
 const { signal } = new AbortController();
@@ -17,7 +17,7 @@ export async function repack(file: string, directory: string): Promise<readonly 
     const target = path.join(directory, name || 'now');
     await mkdir(target, { recursive: true });
     const words = ['tar', '-xzp', '--numeric-owner', '--xattrs', '--xattrs-include=*', '-C', target];
-    await text(readTool({ words, packageName: 'tar', input: disk.open() }, signal));
+    await text(streamProgramOutput({ words, packageName: 'tar', input: disk.open() }, signal));
   }
   return left;
 }

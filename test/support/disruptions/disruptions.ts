@@ -4,7 +4,7 @@ import { isRestoreFinished } from '../../../src/api/cluster/backup.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
-import { withoutHistory } from '../../../src/api/instance/without-history.ts';
+import { withoutOneShotRequests } from '../../../src/api/instance/without-one-shot-requests.ts';
 import { readMoveBlocker } from '../../../src/api/placement/move-target.ts';
 import { readDiskID } from '../../../src/api/storage/disk-requests.ts';
 import { hasFinished } from '../../../src/operations/advance-operation.ts';
@@ -167,7 +167,7 @@ export const disruptions = {
     endsInstance: true,
     async run(subject) {
       const former = await subject.read();
-      const spec = { ...withoutHistory(former.spec), renamedFrom: subject.name };
+      const spec = { ...withoutOneShotRequests(former.spec), renamedFrom: subject.name };
       const heir = await subject.create(kinds.instances, `${subject.id}-${suffix()}`, spec);
       await subject.until(kinds.instances, former, (seen) => seen === undefined);
       // As `muster rename` does if the former instance has gone to another holder.

@@ -3,7 +3,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance, InstanceSpec } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
-import { findClaim } from '../../../src/api/instance/claim.ts';
+import { findDisruptionClaim } from '../../../src/api/instance/claim.ts';
 import { isServing } from '../../../src/api/instance/is-ready.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
@@ -73,7 +73,7 @@ export class Subject {
       const [only] = all;
       const shown = JSON.stringify(all.map(({ metadata, status }) => [metadata.name, status]));
       assert(only !== undefined && all.length === 1 && only.status?.state === 'Running', shown);
-      assert(isServing(only) && findClaim(only) === undefined, shown);
+      assert(isServing(only) && findDisruptionClaim(only) === undefined, shown);
       assert(
         only.status.claim === undefined && only.status.observedGeneration === only.metadata.generation,
         shown,

@@ -7,7 +7,7 @@ import type { InstanceDevice } from '../../../src/api/generated/instance.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { createLogger } from '../../../src/base/logger.ts';
 import { isProblem } from '../../../src/hostagent/device/attach-device.ts';
-import { findNodes } from '../../../src/hostagent/device/find-nodes.ts';
+import { findDeviceNodes } from '../../../src/hostagent/device/find-device-nodes.ts';
 import { createNodeDriver } from '../../../src/hostagent/device/node.ts';
 import { createTpmDriver, resolveTpm } from '../../../src/hostagent/device/tpm.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -39,7 +39,7 @@ async function inside(script: string): Promise<string> {
 }
 
 async function plugNodes(device: InstanceDevice): Promise<void> {
-  const { nodes } = await findNodes(new Map([['one', device]]), { gpus: ['0000:00:09.0'], usb: ['*'] });
+  const { nodes } = await findDeviceNodes(new Map([['one', device]]), { gpus: ['0000:00:09.0'], usb: ['*'] });
   for (const node of nodes) {
     const attachments = await createNodeDriver().attach(node, signal);
     assert(!isProblem(attachments));

@@ -9,7 +9,7 @@ import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import type { BlockDevices } from '../../../src/hostagent/storage/block/block-devices.ts';
 import { createBlockDriver } from '../../../src/hostagent/storage/block/block-driver.ts';
 import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
-import { unshared } from '../../../src/hostagent/storage/disk-usage.ts';
+import { exclusiveDiskUsage } from '../../../src/hostagent/storage/disk-usage.ts';
 import type { PoolRef, StorageDriver } from '../../../src/hostagent/storage/driver.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import type { DiskStreams } from '../../../src/hostagent/storage/mounted/disk-streams.ts';
@@ -57,7 +57,7 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
       const { blocks, bfree, bsize } = statfsSync(source);
       return Promise.resolve({ totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize });
     },
-    measureDisk: ({ source }, { id }) => Promise.resolve(unshared(lstatSync(join(source, id)).blocks * 512)),
+    measureDisk: ({ source }, { id }) => Promise.resolve(exclusiveDiskUsage(lstatSync(join(source, id)).blocks * 512)),
     isFreeing: () => Promise.resolve(false),
     async apply(pool, { action }, signal) {
       const { source, uid } = pool;

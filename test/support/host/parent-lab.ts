@@ -12,7 +12,7 @@ import { resolveNic } from '../../../src/hostagent/device/nic.ts';
 import type { Host } from '../../../src/hostagent/host.ts';
 import type { VolumeImage } from '../../../src/hostagent/storage/driver.ts';
 import { buildNetworkSpec } from '../../../src/hostagent/network/build-network-spec.ts';
-import { planHosts, planNetwork } from '../../../src/hostagent/network/plan.ts';
+import { planNicDhcpAndRules, planNetwork } from '../../../src/hostagent/network/plan.ts';
 import { neverAborted as signal } from '../build-objects.ts';
 
 export type ParentLab = Awaited<ReturnType<typeof openParentLab>>;
@@ -70,7 +70,7 @@ export async function openParentLab(host: Host, image: VolumeImage, run: (script
       const hosts = nicInfos.map((nic) => nic.host);
       for (const step of [
         ...planNetwork(spec, driver.render(spec), observed),
-        ...planHosts(spec, hosts, observed),
+        ...planNicDhcpAndRules(spec, hosts, observed),
       ])
         await driver.apply(spec, step, signal);
     },

@@ -4,7 +4,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { createLogger } from '../../../src/base/logger.ts';
-import { findNodes } from '../../../src/hostagent/device/find-nodes.ts';
+import { findDeviceNodes } from '../../../src/hostagent/device/find-device-nodes.ts';
 import { resolveNode } from '../../../src/hostagent/device/node.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
@@ -56,7 +56,7 @@ await test('it gets no block device that its host has mounted', async () => {
 });
 
 await test('it gets a USB device of its host, and loses it', async () => {
-  const { nodes } = await findNodes(new Map([['one', { type: 'usb' }]]), { gpus: [], usb: ['0627:*'] });
+  const { nodes } = await findDeviceNodes(new Map([['one', { type: 'usb' }]]), { gpus: [], usb: ['0627:*'] });
   const device = nodes[0]?.spec ?? assert.fail('the host has no tablet');
   await instances.apply({ action: 'plug', name, device, attachments: [] }, signal);
   await eventually('the tablet', 30_000, async () => {

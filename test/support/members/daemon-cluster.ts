@@ -11,7 +11,7 @@ import { linuxPlatform } from '../../../src/daemon/run/linux-platform.ts';
 import { requireConfig } from '../../../src/membership/files/config.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
-import { completeIdentity } from '../../../src/membership/files/complete-identity.ts';
+import { ensureControllerCertificate } from '../../../src/membership/files/ensure-controller-certificate.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
 import { findReleasePaths } from '../../../src/daemon/run/paths.ts';
 import { startMember, type RunningMember } from '../../../src/daemon/run/run-member.ts';
@@ -83,7 +83,7 @@ export class DaemonCluster implements AsyncDisposable {
     drivers: 'real' | 'sim' = 'real',
   ): Promise<void> {
     const dataDir = describeDataDir(this.dataDir(name));
-    await completeIdentity(dataDir, (await requireConfig(dataDir)).name, systemClock);
+    await ensureControllerCertificate(dataDir, (await requireConfig(dataDir)).name, systemClock);
     const running = await startMember({
       dataDir,
       manifests,

@@ -4,7 +4,7 @@ import type { RequestListener } from 'node:http';
 import { createPublicKey } from 'node:crypto';
 import type { AddressInfo } from 'node:net';
 import { encodeLinkToken } from '../../../src/membership/client/link-token.ts';
-import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createSelfSignedCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, pinOfKey } from '../../../src/membership/pki/keys.ts';
 
 export function tamperWith(token: string, change: Readonly<Record<string, unknown>>): string {
@@ -21,7 +21,7 @@ export interface HostileCluster extends Disposable {
 /** A server on the loopback that issues a token as a cluster does, and then answers as it likes. */
 export async function startHostileCluster(): Promise<HostileCluster> {
   const key = createPrivateKeyPem();
-  const cert = await signOwnCertificate(key, 'hostile', Date.now());
+  const cert = await createSelfSignedCertificate(key, 'hostile', Date.now());
   const server: Server = createServer({ key, cert }, (request, response) =>
     hostile.answer(request, response),
   );

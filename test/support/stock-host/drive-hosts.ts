@@ -5,7 +5,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { InstanceSpec, InstanceStatus } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { buildTestDisk, marks } from '../../../src/cli/doctor/test-guest.ts';
+import { buildTestDisk, serialOutputMarkers } from '../../../src/cli/doctor/test-guest.ts';
 import { runMuster } from '../clients/run-muster.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
@@ -51,10 +51,10 @@ export function driveHosts(cluster: () => TestCluster) {
       const { length } = await readLog(name);
       const log = await eventually(`${name} counts`, stepMs, async () => {
         const later = (await readLog(name)).slice(length);
-        assert(later.includes(marks.good.repeat(3)) || later.includes(marks.bad));
+        assert(later.includes(serialOutputMarkers.good.repeat(3)) || later.includes(serialOutputMarkers.bad));
         return later;
       });
-      assert(!log.includes(marks.bad));
+      assert(!log.includes(serialOutputMarkers.bad));
     },
     muster,
     patch,

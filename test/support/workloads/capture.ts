@@ -3,7 +3,7 @@ import { instances, profiles, storageVolumes } from '../../../src/api/generated/
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { captureGroup } from '../../../src/backup/capture/capture-group.ts';
 import { groupSubjects } from '../../../src/backup/capture/group-subjects.ts';
-import { listWanted } from '../../../src/backup/list-wanted.ts';
+import { listItemsToBackUp } from '../../../src/backup/list-items-to-back-up.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
@@ -20,7 +20,7 @@ export async function captureInstance(
     volumes: await cluster.list(storageVolumes),
     profiles: await cluster.list(profiles),
   };
-  const group = groupSubjects(listWanted({ ...objects, images: [] }), objects).find((subjects) =>
+  const group = groupSubjects(listItemsToBackUp({ ...objects, images: [] }), objects).find((subjects) =>
     subjects.some((subject) => subject.name === name),
   );
   assert(group !== undefined, `${name} is in no group`);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { backupSchedules } from '../../../src/api/generated/resources.ts';
-import { labelFormats } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats } from '../../../src/backup/backup-index.ts';
 import { listBackups } from '../../../src/backup/catalog.ts';
 import { readBucketAccess } from '../../../src/backup/open-backup-store.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
@@ -75,7 +75,7 @@ export function describeBreakIn(cluster: () => TestCluster, check: () => Promise
     assert.deepEqual(await listBackups(backupStore, signal), []);
     await lockBackup(
       backupStore,
-      await writeBackup(backupStore, 'false', { clusterId, format: labelFormats.Full }),
+      await writeBackup(backupStore, 'false', { clusterId, format: backupHeaderFormats.Full }),
     );
     assert.match(await backup(0, 'list', place), new RegExp(`LOCKED AT[^]*${id} +Complete`));
     assert.match(await backup(1, 'verify', place, ...key()), /deleted or overwritten.*--id/);

@@ -9,7 +9,7 @@ import {
   storageVolumes,
   trashItems,
 } from '../../../src/api/generated/resources.ts';
-import { isStrayItem, readTrashDisk } from '../../../src/api/storage/trash.ts';
+import { isStrayItem, readTrashDiskName } from '../../../src/api/storage/trash.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from './instances.ts';
@@ -60,7 +60,7 @@ export async function findTraces(cluster: TestCluster, name: string): Promise<re
     'pools/fast/instances',
   ];
   const found: string[] = [];
-  const inTrash = (await cluster.list(trashItems)).filter((item) => !isStrayItem(item)).map(readTrashDisk);
+  const inTrash = (await cluster.list(trashItems)).filter((item) => !isStrayItem(item)).map(readTrashDiskName);
   for (const member of await cluster.lab.listMembers()) {
     for (const directory of directories) {
       const entries = await listDirectory(path.join(member.dataDirectory, directory));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Network } from '../../../src/api/generated/network.ts';
 import { networks } from '../../../src/api/generated/resources.ts';
-import { isMet, withAutomaticGrant } from '../../../src/api/network/automatic-grants.ts';
+import { hasRequiredGrant, withAutomaticGrant } from '../../../src/api/network/automatic-grants.ts';
 
 describe('api/network/automatic-grants', () => {
   const network: Network = {
@@ -14,9 +14,9 @@ describe('api/network/automatic-grants', () => {
   const need = (subnet: string) => ({ key: 'blue/web', field: 'routes', network: 'lan', subnet }) as const;
 
   it("does not take a wider grant for that of an address in the bridge's subnet", () => {
-    assert.equal(isMet(need('10.7.0.5/32'), network), true);
+    assert.equal(hasRequiredGrant(need('10.7.0.5/32'), network), true);
     const onLink = need('10.9.0.5/32');
-    assert.equal(isMet(onLink, network), false);
-    assert.equal(isMet(onLink, withAutomaticGrant(network, onLink)), true);
+    assert.equal(hasRequiredGrant(onLink, network), false);
+    assert.equal(hasRequiredGrant(onLink, withAutomaticGrant(network, onLink)), true);
   });
 });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { bootSettings } from '../../../src/api/defaults.ts';
 import type { Instance, InstanceBoot } from '../../../src/api/generated/instance.ts';
-import { afterDependencies, indexDependencies } from '../../../src/api/instance/dependencies.ts';
+import { withDependencyBootPriority, indexDependencies } from '../../../src/api/instance/dependencies.ts';
 
 function order(boots: Readonly<Record<string, InstanceBoot>>): string {
   const all = Object.entries(boots).map(
     ([name, boot]) => ({ metadata: { name, namespace: 'a' }, spec: { boot } }) as Instance,
   );
-  const bootOf = afterDependencies(({ spec }) => bootSettings(spec.boot ?? {}), indexDependencies(all));
+  const bootOf = withDependencyBootPriority(({ spec }) => bootSettings(spec.boot ?? {}), indexDependencies(all));
   return all
     .toSorted((a, b) => bootOf(b).priority - bootOf(a).priority)
     .map(({ metadata }) => metadata.name)

@@ -29,7 +29,7 @@ describe('code that reads the text of a message', () => {
     'only to word or show another message': [
       'apiserver/cel/rules/check-rules.ts',
       'apiserver/cel/rules/run-rules.ts',
-      'cli/adopt/take-group.ts',
+      'cli/adopt/adopt-group.ts',
       'cli/backup/follow-restore.ts',
       'cli/cluster/rotate-authority.ts',
       'cli/image/fetch-image.ts',
@@ -40,7 +40,7 @@ describe('code that reads the text of a message', () => {
       'lxd-api/streams/exec.ts',
       'manifests/explain-keys.ts',
       'membership/client/find-reachable-member.ts',
-      'plan/answer-plan.ts',
+      'plan/compute-plan-result.ts',
       'plan/scenario.ts',
       'reconcilers/transfer/advise.ts',
       'restore/sources/export-source.ts',

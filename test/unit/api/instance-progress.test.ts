@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { evaluateRunning } from '../../../src/api/instance/instance-progress.ts';
+import { evaluateStartStopProgress } from '../../../src/api/instance/instance-progress.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 
 describe('api/instance/instance-progress: a start or stop', () => {
@@ -15,7 +15,7 @@ describe('api/instance/instance-progress: a start or stop', () => {
         spec: { running },
         status: { observedGeneration: 9, conditions: [buildCondition('Ready')] },
       });
-      const progress = evaluateRunning(instance, asked);
+      const progress = evaluateStartStopProgress(instance, asked);
       assert.match(
         progress.kind === 'waiting' && progress.isStalled ? progress.message : progress.kind,
         want,
@@ -29,7 +29,7 @@ describe('api/instance/instance-progress: a start or stop', () => {
       conditions: [buildCondition('Ready')],
     };
     assert.equal(
-      evaluateRunning(buildInstance('web', { spec: { running: false }, status }), true).kind,
+      evaluateStartStopProgress(buildInstance('web', { spec: { running: false }, status }), true).kind,
       'done',
     );
   });

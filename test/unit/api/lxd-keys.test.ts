@@ -3,27 +3,27 @@ import { findViolations } from '../../../src/api/access/restriction.ts';
 import type { Cluster } from '../../../src/api/generated/cluster.ts';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import type { Profile } from '../../../src/api/generated/profile.ts';
-import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import {
-  describeDenied,
+  describeDeniedHostAccess,
   findHostAccess,
-  listDenied,
+  listDeniedHostAccess,
   type HostGrant,
 } from '../../../src/api/instance/host-access.ts';
-import { describeUnserved } from '../../../src/api/instance/machines.ts';
+import { describeUnsupportedSettings } from '../../../src/api/instance/machines.ts';
 import { parseRawIdmap } from '../../../src/api/instance/raw-idmap.ts';
 import { findRawDnsmasqProblem, findRawLxcProblem } from '../../../src/api/instance/raw-lines.ts';
 import { demandOf } from '../../../src/api/placement/demand.ts';
 import { splitWords } from '../../../src/base/split-words.ts';
 import { parseGrant } from '../../../src/cli/cluster/grant-host-access.ts';
-import { spellOutEphemeral } from '../../../src/cli/program/lxc-words.ts';
+import { expandEphemeralFlag } from '../../../src/cli/program/lxc-words.ts';
 import { configChangeFor, readConfigKey } from '../../../src/lxd/instance-settings.ts';
 
 const name = { namespace: 'blue', name: 'web' };
 const head = { apiVersion: 'muster.dev/v1alpha1', metadata: name } as const;
 const profileOf = (spec: Profile['spec']): Profile => ({ ...head, kind: 'Profile', spec });
 const expand = (spec: InstanceSpec, profile: Profile['spec'] = {}) =>
-  expandPresent({ spec }, () => profileOf(profile));
+  expandWithExistingProfiles({ spec }, () => profileOf(profile));
 const accessOf = (...hostAccess: HostGrant[]) =>
   findHostAccess({ ...head, kind: 'Cluster', spec: { hostAccess } } satisfies Cluster, name);
 
@@ -77,15 +77,15 @@ describe('the keys that LXD profiles use', () => {
       { ...lowLevel, security: { nesting: true }, resources: { swap: '0', cpus: 2 } },
     );
     assert.deepEqual(
-      [describeUnserved(shared), listDenied(shared, accessOf()), shared.resources.cpus],
+      [describeUnsupportedSettings(shared), listDeniedHostAccess(shared, accessOf()), shared.resources.cpus],
       [undefined, [], 2],
     );
     assert.match(
-      describeUnserved(expand({ type, ...lowLevel })) ?? '',
+      describeUnsupportedSettings(expand({ type, ...lowLevel })) ?? '',
       /linux\.kernelModules, linux\.sysctl, raw\.idmap, raw\.lxc$/,
     );
     const live = expand({ type, resources: { memory: '10%' }, migration: { stateful: true } });
-    assert.match(describeUnserved(live) ?? '', /percent/);
+    assert.match(describeUnsupportedSettings(live) ?? '', /percent/);
   });
 
   it('need grants that no earlier grant implies, also through a profile', () => {
@@ -94,7 +94,7 @@ describe('the keys that LXD profiles use', () => {
       { networks: ['*'], rawDnsmasq: true },
     );
     assert.deepEqual(
-      listDenied(expand({}, lowLevel), earlier).map(({ field }) => field),
+      listDeniedHostAccess(expand({}, lowLevel), earlier).map(({ field }) => field),
       ['kernelModules', 'sysctls', 'uids', 'gids', 'rawLxc'],
     );
     const partly = accessOf({
@@ -104,7 +104,7 @@ describe('the keys that LXD profiles use', () => {
       kernelModules: ['br-netfilter'],
     });
     assert.deepEqual(
-      listDenied(expand(lowLevel), partly).map(({ field }) => field),
+      listDeniedHostAccess(expand(lowLevel), partly).map(({ field }) => field),
       ['sysctls', 'uids', 'rawLxc'],
     );
   });
@@ -123,9 +123,9 @@ describe('the keys that LXD profiles use', () => {
       },
     });
     const [, command = ''] =
-      /"muster cluster grant (.*)"$/.exec(describeDenied(listDenied(asked, accessOf()), name)) ?? [];
+      /"muster cluster grant (.*)"$/.exec(describeDeniedHostAccess(listDeniedHostAccess(asked, accessOf()), name)) ?? [];
     const [target = '', ...words] = splitWords(command) ?? [];
-    assert.deepEqual(listDenied(asked, accessOf(parseGrant(target, words, {}))), []);
+    assert.deepEqual(listDeniedHostAccess(asked, accessOf(parseGrant(target, words, {}))), []);
     assert.throws(() => parseGrant('web', ['nesting=true'], {}), /no namespace/);
     assert.throws(() => parseGrant('blue/web', ['nesting=false'], {}), /grants nothing/);
     assert.throws(() => parseGrant('blue/web', ['path=/srv'], {}), /paths/);
@@ -181,7 +181,7 @@ describe('the keys that LXD profiles use', () => {
 
   it('tell -e of lxc from -e of Docker', () => {
     assert.deepEqual(
-      spellOutEphemeral('-e image -e A=b -e --config=a=b -- sh -e'.split(' ')).join(' '),
+      expandEphemeralFlag('-e image -e A=b -e --config=a=b -- sh -e'.split(' ')).join(' '),
       '--ephemeral image -e A=b --ephemeral --config=a=b -- sh -e',
     );
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Condition, ObjectMeta } from '../../../src/api/meta.ts';
-import { isClosedTo, mayTearDown } from '../../../src/api/pending-deletion.ts';
+import { isUseBlockedByDeletion, mayTearDown } from '../../../src/api/pending-deletion.ts';
 import { buildCondition, buildInstance, buildPool } from '../../support/build-objects.ts';
 
 const deletionTimestamp = '2026-01-01T00:00:00Z';
@@ -25,7 +25,7 @@ describe('api/pending-deletion: who may use an object', () => {
   ];
   for (const { name, metadata, status, want } of cases) {
     it(name, () => {
-      assert.equal(isClosedTo(buildInstance('web', { status }), buildPool('local', metadata)), want);
+      assert.equal(isUseBlockedByDeletion(buildInstance('web', { status }), buildPool('local', metadata)), want);
     });
   }
 });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { buildReferencesModule } from '../../../scripts/generate/build-references-module.ts';
 import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import { referenceFields } from '../../../src/api/generated/references.ts';
-import { atRevision, hashTemplate } from '../../../src/api/instance/instance-set.ts';
+import { withTemplateRevision, hashTemplate } from '../../../src/api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { isDependency, resourceOfKind } from '../../../src/api/references/find-references.ts';
-import { listFollowingKinds, renameIn } from '../../../src/api/references/rename-in.ts';
+import { listKindsAffectedByRename, renameReferencesIn } from '../../../src/api/references/rename-references-in.ts';
 import { warnOfDependencies } from '../../../src/apiserver/admission/dependency-warnings.ts';
 import { buildReferrer, listSchemas, storeObjects } from '../../support/references.ts';
 
@@ -26,11 +26,11 @@ describe('api: each reference that the schemas declare', () => {
         if (field.rename === 'follow')
           it(`${title} follows the rename of its ${targetKind}, and of nothing else`, () => {
             const from = { ...metadata, kind: targetKind };
-            assert(listFollowingKinds(targetKind).includes(resourceOfKind(kind)));
-            const renamed = renameIn(object, { from, to: 'new' });
+            assert(listKindsAffectedByRename(targetKind).includes(resourceOfKind(kind)));
+            const renamed = renameReferencesIn(object, { from, to: 'new' });
             assert.deepEqual({ ...renamed, metadata: object.metadata }, buildReferrer(kind, field, 'new'));
             for (const other of [{ name: 'older' }, { namespace: 'other' }, { kind: 'Session' }])
-              assert.equal(renameIn(object, { from: { ...from, ...other }, to: 'new' }), object);
+              assert.equal(renameReferencesIn(object, { from: { ...from, ...other }, to: 'new' }), object);
             for (const [index, schema] of listSchemas(kind, field.path).entries()) {
               const frozen = new RegExp(
                 `== oldSelf($| |\\.\\??${field.path[index]?.replace('*', '-')}\\b(?!\\.))`,
@@ -65,7 +65,7 @@ describe('api: each reference that the schemas declare', () => {
 
 describe('api: references inside other objects', () => {
   const renameMember = <T extends KubernetesObject>(object: T, name: string, to: string) =>
-    renameIn(object, { from: { kind: 'Member', name }, to });
+    renameReferencesIn(object, { from: { kind: 'Member', name }, to });
   const pinned = (member: string, image = 'debian') => ({ spec: { image, placement: { member } } });
 
   it('keeps the version of each template of a set through renames, so that no replica is replaced', () => {
@@ -87,7 +87,7 @@ describe('api: references inside other objects', () => {
     for (const member of ['a', 'b', 'c'])
       assert.equal(hashTemplate({ ...set, spec: { template: pinned(member) } }), revisions[1].hash);
     assert.notEqual(hashTemplate({ ...set, spec: { template: pinned('d') } }), revisions[1].hash);
-    const former = atRevision(set, revisions[0].hash);
+    const former = withTemplateRevision(set, revisions[0].hash);
     assert.deepEqual(
       [former.spec.template, hashTemplate(former)],
       [pinned('c', 'alpine'), revisions[0].hash],

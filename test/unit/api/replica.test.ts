@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import {
-  finalAnnotation,
-  evaluateModes,
-  evaluatePromotion,
+  finalReplicaAnnotation,
+  findReplicaModeProblem,
+  findPromotionProblem,
   standbySinceAnnotation,
-  type OtherNamespace,
+  type RemoteNamespace,
 } from '../../../src/api/link/replica.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 
@@ -23,12 +23,12 @@ describe('api/link/replica', () => {
   ] as const;
   for (const [local, remote, isRestore, want] of runs) {
     it(`evaluates a ${isRestore ? 'restore' : 'run'} of ${local ?? 'no mode'} with ${remote ?? 'no mode'}`, () => {
-      assert.match(evaluateModes({ local, remote, isRestore }, 'b') ?? '', want);
+      assert.match(findReplicaModeProblem({ local, remote, isRestore }, 'b') ?? '', want);
     });
   }
 
   const web = (annotations: Record<string, string> = {}) => [buildInstance('web', { annotations })];
-  const promotions: readonly (readonly [string, Partial<OtherNamespace>, RegExp])[] = [
+  const promotions: readonly (readonly [string, Partial<RemoteNamespace>, RegExp])[] = [
     ['refuses beside a leader', { mode: 'leader' }, /still in leader mode/],
     [
       'refuses where a replicator would find no standby',
@@ -55,19 +55,19 @@ describe('api/link/replica', () => {
     ],
     [
       'accepts what was fetched after the demotion',
-      { theirs: web(), ours: web({ [finalAnnotation]: 't2' }) },
+      { theirs: web(), ours: web({ [finalReplicaAnnotation]: 't2' }) },
       /^$/,
     ],
     [
       'refuses what was fetched after an earlier one',
-      { theirs: web(), ours: web({ [finalAnnotation]: 't1' }) },
+      { theirs: web(), ours: web({ [finalReplicaAnnotation]: 't1' }) },
       /may have data/,
     ],
   ];
   for (const [name, other, want] of promotions) {
     it(`at a promotion ${name}`, () => {
       assert.match(
-        evaluatePromotion({
+        findPromotionProblem({
           mode: 'standby',
           since: 't2',
           isTarget: false,

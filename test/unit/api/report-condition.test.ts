@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { ConditionText } from '../../../src/api/conditions.ts';
-import { recheckStalledMs, reportCondition, type Reporting } from '../../../src/api/report-condition.ts';
+import { recheckStalledMs, reportCondition, type StatusWithConditions } from '../../../src/api/report-condition.ts';
 
 const fine: ConditionText = { status: 'True', reason: 'Ready', message: '' };
 const busy: ConditionText = { status: 'False', reason: 'Creating', message: 'waiting for n2' };
@@ -15,8 +15,8 @@ const lost: ConditionText = {
 /** What is said, for which generation, after how many seconds. */
 type Said = readonly [conditionText: ConditionText, generation: number, seconds: number];
 
-function report(said: readonly Said[]): Reporting {
-  const status: Reporting = {};
+function report(said: readonly Said[]): StatusWithConditions {
+  const status: StatusWithConditions = {};
   for (const [conditionText, generation, seconds] of said)
     reportCondition({ generation }, status, 'Ready', conditionText, seconds * 1_000);
   return status;
@@ -113,7 +113,7 @@ describe('api/report-condition: what waiting clients go by', () => {
   });
 
   it('leaves observedGeneration to the writer of Ready', () => {
-    const status: Reporting = { observedGeneration: 2 };
+    const status: StatusWithConditions = { observedGeneration: 2 };
     reportCondition({ generation: 3 }, status, 'Placed', lost, 0);
     assert.deepEqual(
       [status.observedGeneration, status.conditions?.map(({ type }) => type)],

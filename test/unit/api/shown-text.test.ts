@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { hasPath, hidePaths, isSameMessage, type HiddenPlace } from '../../../src/api/shown-text.ts';
+import { hasPath, redactPaths, isSameMessage, type RedactedLocation } from '../../../src/api/shown-text.ts';
 
-const places: readonly HiddenPlace[] = [
+const places: readonly RedactedLocation[] = [
   {
     path: '/var/lib/muster',
     name: 'data directory',
@@ -29,15 +29,15 @@ describe('api/shown-text', () => {
   for (const [message, want] of cases) {
     it(`shows ${want}`, () => {
       assert(hasPath(message));
-      assert.equal(hidePaths(message, places), want);
-      assert.equal(hidePaths(want, places), want);
+      assert.equal(redactPaths(message, places), want);
+      assert.equal(redactPaths(want, places), want);
       assert(isSameMessage(want, message));
     });
   }
 
   it("keeps a path of the reader's own input", () => {
     const message = 'opening /var/lib/muster/share: denied';
-    assert.equal(hidePaths(message, places, '{"source":"/var/lib/muster/share"}'), message);
+    assert.equal(redactPaths(message, places, '{"source":"/var/lib/muster/share"}'), message);
   });
 
   it('tells another message from the stored one', () => {

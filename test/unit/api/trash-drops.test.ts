@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { TrashItem } from '../../../src/api/generated/trash-item.ts';
-import { chooseDrops, isDroppable, listSurplus } from '../../../src/api/storage/trash-drops.ts';
+import { chooseTrashItemsToEvict, isTrashItemEvictable, listTrashItemsOverLimit } from '../../../src/api/storage/trash-drops.ts';
 import { measureShortage } from '../../../src/hostagent/storage/shortage.ts';
 import { buildTrashItem } from '../../support/build-objects.ts';
 
@@ -31,7 +31,7 @@ describe('trash: what a pool drops', () => {
 
   it('is the oldest items of the namespace that has most bytes, without those that are not needed', () =>
     assert.deepEqual(
-      [0, 1, 100, 300, 999].map((bytes) => names(chooseDrops(items, bytes, []))),
+      [0, 1, 100, 300, 999].map((bytes) => names(chooseTrashItemsToEvict(items, bytes, []))),
       ['', 'busy2', 'busy3', 'busy3,busy4', 'busy2,busy3,busy4,quiet1'],
     ));
 
@@ -43,7 +43,7 @@ describe('trash: what a pool drops', () => {
       metadata: { name: 'disk', namespace: 'quiet' },
       status,
     };
-    assert.equal(names(chooseDrops(items, 10, [quota])), 'quiet1');
+    assert.equal(names(chooseTrashItemsToEvict(items, 10, [quota])), 'quiet1');
   });
 
   it('is never a stray, or an item that a restore has reserved', () => {
@@ -51,11 +51,11 @@ describe('trash: what a pool drops', () => {
       at(1, 'a', 1, { reason: 'Stray' }),
       { ...at(2, 'a', 1), status: { reservedBy: 'restore' } },
     ];
-    assert.deepEqual(kept.filter(isDroppable), []);
+    assert.deepEqual(kept.filter(isTrashItemEvictable), []);
   });
 
   it('is the oldest items of a namespace that would fill the database', () => {
     const large = [1, 2, 3, 4, 5, 6].map((hour) => at(hour, 'flood', 1, { manifest: 'x'.repeat(1_000_000) }));
-    assert.equal(names(listSurplus([...items, ...large])), 'flood2,flood1');
+    assert.equal(names(listTrashItemsOverLimit([...items, ...large])), 'flood2,flood1');
   });
 });

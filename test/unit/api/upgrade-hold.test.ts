@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findHold, reportLevels } from '../../../src/api/cluster/upgrade-hold.ts';
+import { findUpgradeHold, buildFeatureLevelsStatus } from '../../../src/api/cluster/upgrade-hold.ts';
 import type { Cluster } from '../../../src/api/generated/cluster.ts';
 import { buildMember } from '../../support/build-objects.ts';
 
@@ -10,19 +10,19 @@ const held = { status: { featureLevel: 5, upgradeHold: { level: 6 } } } as Clust
 
 describe('api/cluster/upgrade-hold', () => {
   it('hides the new level until a leader of 0.4.0 could no longer act on it', () => {
-    assert.equal(reportLevels(own, undefined, { status: { featureLevel: 5 } } as Cluster, 0).newest, 5);
-    assert.equal(reportLevels(own, undefined, held, 0).newest, 6);
-    assert.deepEqual(reportLevels(own, undefined, {} as Cluster, 0), own);
+    assert.equal(buildFeatureLevelsStatus(own, undefined, { status: { featureLevel: 5 } } as Cluster, 0).newest, 5);
+    assert.equal(buildFeatureLevelsStatus(own, undefined, held, 0).newest, 6);
+    assert.deepEqual(buildFeatureLevelsStatus(own, undefined, {} as Cluster, 0), own);
   });
 
   it('keeps the time of the upgrade through a restart, but not through a downgrade', () => {
-    assert.equal(reportLevels(own, { newest: 6, since: earlier }, held, Date.parse(now)).since, earlier);
-    assert.equal(reportLevels(own, { newest: 5, since: earlier }, held, Date.parse(now)).since, now);
+    assert.equal(buildFeatureLevelsStatus(own, { newest: 6, since: earlier }, held, Date.parse(now)).since, earlier);
+    assert.equal(buildFeatureLevelsStatus(own, { newest: 5, since: earlier }, held, Date.parse(now)).since, now);
   });
 
   it('shows no hold once all members are downgraded', () => {
     const build = (newest: number) => buildMember('n1', { status: { id: '1', featureLevels: { newest } } });
-    assert.equal(findHold(held, [build(5)]), undefined);
-    assert.equal(findHold(held, [build(6)])?.level, 6);
+    assert.equal(findUpgradeHold(held, [build(5)]), undefined);
+    assert.equal(findUpgradeHold(held, [build(6)])?.level, 6);
   });
 });

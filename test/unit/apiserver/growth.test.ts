@@ -9,9 +9,9 @@ import type {
 import { admitCapacity } from '../../../src/apiserver/admission/capacity.ts';
 import { admitRename } from '../../../src/apiserver/admission/rename.ts';
 import type { Authorizer } from '../../../src/apiserver/authz/authorizer.ts';
-import { withMemberReads } from '../../../src/apiserver/authz/member-reads.ts';
+import { withMemberSecretAccess } from '../../../src/apiserver/authz/member-reads.ts';
 import type { ControllerContext } from '../../../src/apiserver/builtin-controllers/controller-context.ts';
-import { emptyPrefix } from '../../../src/apiserver/builtin-controllers/edit-stored.ts';
+import { deleteObjectsUnderPrefix } from '../../../src/apiserver/builtin-controllers/update-stored-object.ts';
 import type { ResourceKind } from '../../../src/apiserver/registry/resource-kind.ts';
 import { prefixOf } from '../../../src/apiserver/registry/storage-key.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
@@ -96,14 +96,14 @@ describe('apiserver: the work for one request among many instances', () => {
     for (let index = 0; index < count; index += 1)
       put(index, buildInstance(`i${index}`, { deletionTimestamp: '2026-01-01T00:00:00Z' }));
     for (let pass = 0; pass < 10; pass += 1)
-      assert.equal(await emptyPrefix({ store } as ControllerContext, {} as ResourceKind, prefix), count); // all that is read
+      assert.equal(await deleteObjectsUnderPrefix({ store } as ControllerContext, {} as ResourceKind, prefix), count); // all that is read
     assert.equal(counts.reads, count);
   });
 
   it("reads one instance to authorize a member's watch of a Secret again, and refuses once that has left", () => {
     const { store, counts, put } = createCountingStore();
     const refusing = { decide: () => ({ isAllowed: false, reason: '' }) } as unknown as Authorizer; // all that is called
-    const authorizer = withMemberReads(refusing, store);
+    const authorizer = withMemberSecretAccess(refusing, store);
     const user = { name: 'system:member:n19', groups: [membersGroup] };
     const read = { verb: 'watch', group: '', resource: 'secrets', namespace: 'default', name: 's199' };
     assert(authorizer.decide(user, read).isAllowed);

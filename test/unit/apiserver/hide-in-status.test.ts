@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { apiError } from '../../../src/api/api-error.ts';
-import { hidePaths } from '../../../src/api/shown-text.ts';
-import { hideInStatus } from '../../../src/apiserver/http/error-status.ts';
+import { redactPaths } from '../../../src/api/shown-text.ts';
+import { redactHostPathsInStatus } from '../../../src/apiserver/http/error-status.ts';
 import { parseRequestInfo } from '../../../src/apiserver/http/request-info.ts';
 
 describe('apiserver/http/error-status: host paths', () => {
@@ -18,10 +18,10 @@ describe('apiserver/http/error-status: host paths', () => {
   for (const [name, path, want] of cases) {
     it(name, () => {
       const url = new URL(group + path);
-      const { message } = hideInStatus(
+      const { message } = redactHostPathsInStatus(
         apiError('Conflict', 'opening /a/b: denied').status,
         { url, info: parseRequestInfo('GET', url) },
-        (text, _about, own) => hidePaths(text, [{ path: '/a', name: 'pool a' }], own),
+        (text, _about, own) => redactPaths(text, [{ path: '/a', name: 'pool a' }], own),
       );
       assert.equal(message, want);
     });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { listMissing } from '../../../src/backup/backup-index.ts';
+import { listMissingBackupItems } from '../../../src/backup/backup-index.ts';
 
 describe('backup: an instance that was captured without its volume', () => {
   const volume = { kind: 'StorageVolume', namespace: 'shop', name: 'uploads' };
@@ -13,16 +13,16 @@ describe('backup: an instance that was captured without its volume', () => {
 
   it('makes the backup partial if it was running', () =>
     assert.match(
-      listMissing({ items: [buildItem('Running'), volume], missing: [] }).join(),
+      listMissingBackupItems({ items: [buildItem('Running'), volume], missing: [] }).join(),
       /^a sound copy of instance shop\/web: its volume uploads was taken at another instant/,
     ));
 
   it('leaves the backup complete if it was stopped', () =>
-    assert.deepEqual(listMissing({ items: [buildItem('Stopped'), volume], missing: [] }), []));
+    assert.deepEqual(listMissingBackupItems({ items: [buildItem('Stopped'), volume], missing: [] }), []));
 
   it('names a volume that the backup lacks only once', () =>
     assert.deepEqual(
-      listMissing({ items: [buildItem('Running')], missing: [{ ...volume, reason: 'lost' }] }),
+      listMissingBackupItems({ items: [buildItem('Running')], missing: [{ ...volume, reason: 'lost' }] }),
       ['volume shop/uploads: lost'],
     ));
 });

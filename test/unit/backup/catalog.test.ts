@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { labelFormats, type BackupLabel } from '../../../src/backup/backup-index.ts';
+import { backupHeaderFormats, type BackupHeader } from '../../../src/backup/backup-index.ts';
 import { chooseBackup, splitBackupDirectory } from '../../../src/backup/catalog.ts';
-import { listWanted, type Selection } from '../../../src/backup/list-wanted.ts';
+import { listItemsToBackUp, type Selection } from '../../../src/backup/list-items-to-back-up.ts';
 import { listExpired } from '../../../src/backup/retention.ts';
 import { buildImage, buildInstance, buildVolume } from '../../support/build-objects.ts';
 
 /** Newest first: C is complete, P partial, T torn, U unfinished; s is of another schedule, c of another cluster. */
-function buildLabels(letters: string): readonly BackupLabel[] {
+function buildLabels(letters: string): readonly BackupHeader[] {
   return letters.split('').map((letter, at) => ({
-    format: labelFormats.Full,
+    format: backupHeaderFormats.Full,
     id: `${at}`,
     startedAt: '',
     isEncrypted: false,
@@ -69,7 +69,7 @@ describe('backup: retention', () => {
     ['03-02T00 03-01T12? 03-01T00', { keepDaily: 2 }, '03-02T00 03-01T00'],
   ] as const)
     it(`with ${JSON.stringify(retention)}, keeps ${kept}`, () => {
-      const labels = times.split(' ').map((id): BackupLabel => ({
+      const labels = times.split(' ').map((id): BackupHeader => ({
         ...(buildLabels(id.endsWith('?') ? 'P' : 'C')[0] ?? assert.fail()),
         id,
         startedAt: `2026-${id.slice(0, 8)}:00:00.000Z`,
@@ -134,7 +134,7 @@ describe('backup: what it has to hold', () => {
   ] satisfies [Selection, string][])
     it(`is ${want} for ${JSON.stringify(selection)}`, () =>
       assert.equal(
-        listWanted(objects, selection)
+        listItemsToBackUp(objects, selection)
           .map(({ name }) => name)
           .join(' '),
         want,
@@ -143,7 +143,7 @@ describe('backup: what it has to hold', () => {
   it('includes every created disk, but no unused image that a remote has', () => {
     const status = { digest: 'sha256:1' };
     const remote = { spec: { source: { remote: 'images', alias: 'debian/13' } }, status };
-    const wanted = listWanted({
+    const wanted = listItemsToBackUp({
       profiles: [],
       instances: [
         buildInstance('made', { spec: { image: 'used' }, status: { imageDigest: 'none' } }),

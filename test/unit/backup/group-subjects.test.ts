@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
 import type { Profile } from '../../../src/api/generated/profile.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
-import { groupSubjects, alternateNamespaces } from '../../../src/backup/capture/group-subjects.ts';
-import { listWanted } from '../../../src/backup/list-wanted.ts';
+import { groupSubjects, interleaveByNamespace } from '../../../src/backup/capture/group-subjects.ts';
+import { listItemsToBackUp } from '../../../src/backup/list-items-to-back-up.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const named = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
@@ -55,7 +55,7 @@ describe('backup: groupSubjects', () => {
   for (const [title, instances, expected] of cases) {
     it(title, () => {
       const objects = { instances, volumes: [volume('x'), volume('y')], profiles: [profile] };
-      const groups = groupSubjects(listWanted({ ...objects, images: [] }), objects);
+      const groups = groupSubjects(listItemsToBackUp({ ...objects, images: [] }), objects);
       assert.deepEqual(
         groups.map((group) => group.map(({ name }) => name).join(' ')),
         expected,
@@ -67,7 +67,7 @@ describe('backup: groupSubjects', () => {
     const groups = ['a1', 'a2', 'a3', 'b1', 'c1', 'c2'].map((name) => [
       { kind: 'Instance', namespace: name.charAt(0), name, uid: name } as const,
     ]);
-    const names = alternateNamespaces(groups).map(([first]) => first?.name);
+    const names = interleaveByNamespace(groups).map(([first]) => first?.name);
     assert.equal(names.join(' '), 'a1 b1 c1 a2 c2 a3');
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
-import { explainUnscheduled, findLockGap } from '../../../src/api/cluster/backup.ts';
+import { explainInactiveSchedule, findObjectLockProblem } from '../../../src/api/cluster/backup.ts';
 import type { BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import type { VersionedStore } from '../../../src/backup/backup-store.ts';
 import { chooseVersions } from '../../../src/backup/lock/choose-versions.ts';
@@ -54,7 +54,7 @@ describe('backup: the versions to lock', () => {
 describe('backup: what a schedule says of itself', () => {
   const lastRun = { id: 'a', state: 'Complete', startedAt: at(1), endedAt: at(1), message: '' } as const;
   const findGap = (status: BackupScheduleStatus) =>
-    findLockGap(
+    findObjectLockProblem(
       {
         apiVersion: 'muster.dev/v1alpha1',
         kind: 'BackupSchedule',
@@ -75,9 +75,9 @@ describe('backup: what a schedule says of itself', () => {
 
   it('reports why it will not run by itself', () => {
     const spec = { to: '', schedule: '0 0 30 2 *' };
-    assert.match(explainUnscheduled({ spec: { to: '' } }) ?? '', /has no schedule/);
-    assert.match(explainUnscheduled({ spec: { ...spec, suspend: true } }) ?? '', /suspended/);
-    assert.match(explainUnscheduled({ spec, status: {} }) ?? '', /matches no time/);
-    assert.equal(explainUnscheduled({ spec, status: { nextRunAt: at(5) } }), undefined);
+    assert.match(explainInactiveSchedule({ spec: { to: '' } }) ?? '', /has no schedule/);
+    assert.match(explainInactiveSchedule({ spec: { ...spec, suspend: true } }) ?? '', /suspended/);
+    assert.match(explainInactiveSchedule({ spec, status: {} }) ?? '', /matches no time/);
+    assert.equal(explainInactiveSchedule({ spec, status: { nextRunAt: at(5) } }), undefined);
   });
 });

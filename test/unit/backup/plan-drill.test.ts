@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { BackupSchedule } from '../../../src/api/generated/backup-schedule.ts';
-import { chooseSample, planDrill, reportDrill } from '../../../src/backup/drill/plan-drill.ts';
+import { chooseInstancesToDrill, planDrill, reportDrill } from '../../../src/backup/drill/plan-drill.ts';
 
 const nowMs = Date.parse('2027-01-03T05:00:10Z');
 const due = '2027-01-03T05:00:00Z';
@@ -60,7 +60,7 @@ describe('backup: drills', () => {
   it('gives each instance its turn, and tests a failed one until it passes', () => {
     let stored = build({ drill: { sample: 2 } });
     const samples = ['b', 'b', '', ''].map((broken) => {
-      const { sample, cursor } = chooseSample(['e', 'd', 'c', 'b', 'a'].map(named), stored);
+      const { sample, cursor } = chooseInstancesToDrill(['e', 'd', 'c', 'b', 'a'].map(named), stored);
       const results = sample.map(({ name }) => result(name, name !== broken));
       stored = { ...stored, status: reportDrill(stored, running, { results, cursor }, nowMs) };
       return `${sample.map(({ name }) => name).join('')} ${stored.status?.drill?.lastRun?.state}`;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { countPointItems, inheritBackupsAnnotation } from '../../../src/api/cluster/restore-point.ts';
+import { summarizeRestorePoint, inheritBackupsAnnotation } from '../../../src/api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../../src/api/generated/backup-schedule.ts';
 import type { BackupItem } from '../../../src/backup/backup-index.ts';
-import { buildPoints, groupItems, isGranted } from '../../../src/backup/points/plan-points.ts';
+import { buildRestorePoints, groupItems, isRestorePointGranted } from '../../../src/backup/points/plan-points.ts';
 
 const buildSchedule = (inherit = '', uid = 's'): BackupSchedule => ({
   apiVersion: 'muster.dev/v1alpha1',
@@ -24,7 +24,7 @@ const label = { id: 'one', startedAt: '2026-01-01T00:00:00Z' };
 function build(items: readonly BackupItem[], currentUid: string, schedule = buildSchedule()) {
   const missing = [{ ...buildItem('Instance', 'blue', 'db'), reason: '/vault is full' }];
   const uids = { atBackup: new Map([['blue', 'first']]), current: new Map([['blue', currentUid]]) };
-  return buildPoints(schedule, label, groupItems({ items, missing }), uids);
+  return buildRestorePoints(schedule, label, groupItems({ items, missing }), uids);
 }
 
 describe('backup: restore points', () => {
@@ -48,7 +48,7 @@ describe('backup: restore points', () => {
   it('counts the items that do not fit', () => {
     const items = Array.from({ length: 4_001 }, (_, index) => buildItem('Instance', 'blue', `web-${index}`));
     assert.deepEqual(
-      build(items, 'first').map(({ spec }) => countPointItems(spec)),
+      build(items, 'first').map(({ spec }) => summarizeRestorePoint(spec)),
       ['3999 instances, 1 missing, 2 not listed'],
     );
   });
@@ -65,7 +65,7 @@ describe('backup: restore points', () => {
       undefined,
     ];
     assert.deepEqual(
-      schedules.map((one) => isGranted(one, point)),
+      schedules.map((one) => isRestorePointGranted(one, point)),
       [true, false, false, false],
     );
   });

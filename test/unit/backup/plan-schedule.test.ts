@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
-import { labelFormats } from '../../../src/backup/backup-index.ts';
-import { chooseFormat, planSchedule, reportRestored, reportRun } from '../../../src/backup/plan-schedule.ts';
+import { backupHeaderFormats } from '../../../src/backup/backup-index.ts';
+import { chooseFormat, planSchedule, buildStatusAfterRestore, buildStatusAfterRun } from '../../../src/backup/plan-schedule.ts';
 import { evaluateBackups } from '../../../src/cli/doctor/evaluate-maintenance.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
@@ -50,13 +50,13 @@ describe('backup: a schedule', () => {
     const stored = build({}, { running, lastRun, lastComplete });
     const label = {
       ...running,
-      format: labelFormats.Full,
+      format: backupHeaderFormats.Full,
       clusterId: 'own',
       schedule: 'nightly',
       isEncrypted: false,
     } as const;
     const say = (id: string, state: 'Complete' | 'Partial') => {
-      const status = reportRestored(stored, { ...label, id, state });
+      const status = buildStatusAfterRestore(stored, { ...label, id, state });
       return `${status.lastRun?.state} ${status.lastComplete?.id}`;
     };
     assert.deepEqual(
@@ -66,7 +66,7 @@ describe('backup: a schedule', () => {
   });
 
   it('keeps its last complete backup through a failure, and is overdue when a second run was due', () => {
-    const status = reportRun(build({}, { running, lastComplete }), running, { failure: 'disk full' }, nowMs);
+    const status = buildStatusAfterRun(build({}, { running, lastComplete }), running, { failure: 'disk full' }, nowMs);
     assert.deepEqual(
       [status.running, status.lastComplete, status.overdueAt],
       [undefined, lastComplete, at(6, '03:00')],

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { createDeadline, renewWithEach } from '../../../src/base/deadline.ts';
+import { createDeadline, renewDeadlinePerChunk } from '../../../src/base/deadline.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('base: a deadline on a stream', () => {
   it('outlasts its timeout while chunks arrive, and expires once they stop', async () => {
     const clock = new FakeClock();
     using deadline = createDeadline(clock, 1_000, 'reading');
-    for await (const ms of renewWithEach<number>(deadline, Readable.from([900, 900, 900])))
+    for await (const ms of renewDeadlinePerChunk<number>(deadline, Readable.from([900, 900, 900])))
       await clock.advance(ms);
     assert.equal(deadline.signal.aborted, false);
     await clock.advance(100);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { gaugeLoad } from '../../../src/base/gauge-load.ts';
+import { createLoadBasedDelay } from '../../../src/base/create-load-based-delay.ts';
 
-describe('base/gauge-load', () => {
+describe('base/create-load-based-delay', () => {
   let nowMs = 1_000;
   const send = (findDelayMs: () => number, count: number, everyMs: number): number[] =>
     Array.from({ length: count }, () => {
       nowMs += everyMs;
       return findDelayMs();
     });
-  const start = () => gaugeLoad({ monotonicMs: () => nowMs });
+  const start = () => createLoadBasedDelay({ monotonicMs: () => nowMs });
 
   it('delays neither a short burst nor a slow stream', () => {
     assert.equal(Math.max(...send(start(), 48, 0), ...send(start(), 1_000, 50)), 0);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 
-import { inOwnMemory } from '../../../src/base/in-own-memory.ts';
+import { toUnpooledBuffer } from '../../../src/base/to-unpooled-buffer.ts';
 
-describe('base/in-own-memory', () => {
+describe('base/to-unpooled-buffer', () => {
   it('copies a view out of the block that it is a part of', () => {
     const block = Buffer.from('before, what is kept, after');
     const view = block.subarray(8, 20);
-    const own = inOwnMemory(view);
+    const own = toUnpooledBuffer(view);
     assert.equal(own.toString(), 'what is kept');
     assert.equal(own.buffer.byteLength, 12);
     block.fill('x');
@@ -15,6 +15,6 @@ describe('base/in-own-memory', () => {
 
   it('does not copy a buffer that owns its memory', () => {
     const bytes = new Uint8Array([1, 2, 3]);
-    assert.equal(inOwnMemory(bytes).buffer, bytes.buffer);
+    assert.equal(toUnpooledBuffer(bytes).buffer, bytes.buffer);
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findJsonExcess } from '../../../src/base/json-limits.ts';
+import { findJsonLimitViolation } from '../../../src/base/json-limits.ts';
 
 describe('base/json-limits', () => {
   const cases = [
@@ -23,5 +23,5 @@ describe('base/json-limits', () => {
       want: 'is nested more than 32 levels deep',
     },
   ];
-  for (const { name, text, want } of cases) it(name, () => assert.equal(findJsonExcess(text), want));
+  for (const { name, text, want } of cases) it(name, () => assert.equal(findJsonLimitViolation(text), want));
 });

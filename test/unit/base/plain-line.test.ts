@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { briefLine } from '../../../src/base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../src/base/sanitize-line.ts';
 
-describe('base/plain-line: briefLine', () => {
+describe('base/sanitize-line: sanitizeAndTruncateLine', () => {
   const cases = [
     ['joins lines', ' one\r\n\ttwo\u2028', 'one two'],
     ['gives a terminal no orders', 'a\u001b[2J\u202eb', 'a [2J b'],
@@ -9,5 +9,5 @@ describe('base/plain-line: briefLine', () => {
     ['says that it has cut', 'x'.repeat(11), 'xxxxxxxxx…'],
     ['leaves no half of a character', 'xxxxxxxx😀x', 'xxxxxxxx\ufffd…'],
   ] as const;
-  for (const [what, text, want] of cases) it(what, () => assert.equal(briefLine(text, 10), want));
+  for (const [what, text, want] of cases) it(what, () => assert.equal(sanitizeAndTruncateLine(text, 10), want));
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { chooseGroups, describeGroup } from '../../../src/cli/adopt/choose-groups.ts';
-import { configAsItWas, keepAndChange } from '../../../src/cli/adopt/kept-config.ts';
-import { locateOriginal, readIdBase } from '../../../src/cli/adopt/locate-original.ts';
-import { createNames, parseMapFlags } from '../../../src/cli/adopt/names.ts';
+import { configBeforeAdoption, buildReversibleConfigChange } from '../../../src/cli/adopt/kept-config.ts';
+import { findSourceDiskPath, readIdmapBase } from '../../../src/cli/adopt/find-source-disk-path.ts';
+import { createNameMapper, parseMapFlags } from '../../../src/cli/adopt/names.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { listHostWideSysctls, planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
 import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
@@ -39,7 +39,7 @@ function plan(project: Partial<OldProject>, borrowsBridges = true) {
   return planAdoption({
     inventory,
     borrowsBridges,
-    nameOf: createNames(inventory, new Map(), borrowsBridges),
+    nameOf: createNameMapper(inventory, new Map(), borrowsBridges),
   });
 }
 
@@ -60,7 +60,7 @@ const volume = (name: string, location = 'n1') => ({ name, pool: 'p', location }
 
 describe('cli: planning an adoption', () => {
   const nic = { eth0: { type: 'nic', network: 'lxdbr0' } };
-  const handedOver = { ...bridge, config: keepAndChange(bridge, { 'ipv4.address': 'none' }) };
+  const handedOver = { ...bridge, config: buildReversibleConfigChange(bridge, { 'ipv4.address': 'none' }) };
   for (const [when, networks, borrows, name, spec] of [
     ['on the same host', [bridge], true, 'lxdbr0', /host-bridge/],
     ['after the bridge was handed over', [handedOver], true, 'muster-lxdbr0', /10\.5\.0\.1/],
@@ -196,7 +196,7 @@ describe('cli: planning an adoption', () => {
       instances: [instance('a', {})],
     });
     assert.deepEqual(
-      [...instances, ...volumes].flatMap((disk) => [locateOriginal(disk), locateOriginal(disk, 's')]),
+      [...instances, ...volumes].flatMap((disk) => [findSourceDiskPath(disk), findSourceDiskPath(disk, 's')]),
       [
         'storage-pools/p/containers/shop_a/rootfs',
         'storage-pools/p/containers-snapshots/shop_a/s/rootfs',
@@ -224,19 +224,19 @@ describe('cli: planning an adoption', () => {
     ],
   ] as const) {
     it(`reads ${JSON.stringify(ranges)} as the base ${base}`, () =>
-      assert.equal(readIdBase({ config: { 'volatile.last_state.idmap': JSON.stringify(ranges) } }), base));
+      assert.equal(readIdmapBase({ config: { 'volatile.last_state.idmap': JSON.stringify(ranges) } }), base));
   }
 
   it('remembers the first value of what it changes twice', () => {
     const change = (config: Record<string, string>, changes: Record<string, string>) => ({
       ...config,
-      ...keepAndChange({ config }, changes),
+      ...buildReversibleConfigChange({ config }, changes),
     });
     const config = change(change({ 'raw.qemu': '1' }, { 'raw.qemu': '2' }), {
       'raw.qemu': '3',
       'boot.autostart': 'false',
     });
-    assert.deepEqual(configAsItWas({ config }), { 'raw.qemu': '1' });
+    assert.deepEqual(configBeforeAdoption({ config }), { 'raw.qemu': '1' });
   });
 
   for (const [word, why] of [

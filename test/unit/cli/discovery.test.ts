@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   encodeAnnouncement,
-  encodeQuestion,
-  isQuestion,
+  encodeDiscoveryQuery,
+  isDiscoveryQuery,
   longestDatagram,
   parseAnnouncement,
 } from '../../../src/cli/shared/discovery/discovery-protocol.ts';
 import { createPassphrase, readPassphrase } from '../../../src/cli/shared/discovery/passphrase.ts';
-import { createSeal } from '../../../src/cli/shared/discovery/seal.ts';
+import { createSessionCipher } from '../../../src/cli/shared/discovery/seal.ts';
 
 describe('cli/discovery', () => {
   it('makes passphrases of four words, and reads them as people type them', () => {
@@ -30,15 +30,15 @@ describe('cli/discovery', () => {
   it('decrypts only messages of the same passphrase, session and direction', async function () {
     // Three keys that are slow to derive, on purpose.
     this.timeout(20_000);
-    const seal = await createSeal('lusab babad gutih tugab', 'a');
+    const seal = await createSessionCipher('lusab babad gutih tugab', 'a');
     const sealed = seal.close('to-joiner', { token: 'secret' });
     assert.deepEqual(seal.open('to-joiner', sealed), { token: 'secret' });
     assert.equal(seal.open('to-initiator', sealed), undefined);
     assert.equal(seal.open('to-joiner', sealed.slice(0, -8)), undefined);
     assert.equal(seal.open('to-joiner', ''), undefined);
     for (const other of [
-      await createSeal('lusab babad gutih tugad', 'a'),
-      await createSeal('lusab babad gutih tugab', 'b'),
+      await createSessionCipher('lusab babad gutih tugad', 'a'),
+      await createSessionCipher('lusab babad gutih tugab', 'b'),
     ]) {
       assert.equal(other.open('to-joiner', sealed), undefined);
     }
@@ -50,9 +50,9 @@ describe('cli/discovery', () => {
     const datagram = encodeAnnouncement(announcement);
     assert.ok(datagram.length <= longestDatagram);
     assert.deepEqual(parseAnnouncement(datagram), announcement);
-    assert.equal(parseAnnouncement(encodeQuestion()), undefined);
-    assert.equal(isQuestion(encodeQuestion()), true);
-    assert.equal(isQuestion(Buffer.from('{"version":"2.0"}')), false);
+    assert.equal(parseAnnouncement(encodeDiscoveryQuery()), undefined);
+    assert.equal(isDiscoveryQuery(encodeDiscoveryQuery()), true);
+    assert.equal(isDiscoveryQuery(Buffer.from('{"version":"2.0"}')), false);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
         assert.equal(parseAnnouncement(Buffer.from(bytes)), undefined);

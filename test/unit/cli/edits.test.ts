@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { clusterChangeFor, readClusterSetting } from '../../../src/lxd/cluster-settings.ts';
 import { readKeyValues } from '../../../src/lxd/arguments/key-values.ts';
-import { changeFor, changeForAll, readSetting, readSettings } from '../../../src/lxd/member-settings.ts';
+import { memberPatchForKey, memberPatchForKeys, readSetting, readSettings } from '../../../src/lxd/member-settings.ts';
 import { splitList } from '../../../src/lxd/arguments/split-list.ts';
 import { withoutRoles, withRoles } from '../../../src/cli/cluster/member-roles.ts';
 import { buildMember } from '../../support/build-objects.ts';
@@ -49,8 +49,8 @@ describe('cli: edits of a member', () => {
   ];
   for (const [key, value, want] of settings) {
     it(`${value === undefined ? 'unsets' : 'sets'} ${key}=${value ?? ''}`, () => {
-      if (want instanceof RegExp) assert.throws(() => changeFor(key, value), want);
-      else assert.deepEqual(changeFor(key, value), want);
+      if (want instanceof RegExp) assert.throws(() => memberPatchForKey(key, value), want);
+      else assert.deepEqual(memberPatchForKey(key, value), want);
     });
   }
 
@@ -83,7 +83,7 @@ describe('cli: edits of a member', () => {
       ['user.row', undefined],
     ]);
     const config = { 'user.rack': '7', 'user.row': null };
-    assert.deepEqual(changeForAll(values), { description: 'front', config });
+    assert.deepEqual(memberPatchForKeys(values), { description: 'front', config });
   });
 
   it('splits lists, and refuses what is empty or twice there', () => {
@@ -104,11 +104,11 @@ describe('cli: addresses of a member', () => {
     ['core.https_address', undefined, { clientAddresses: null }],
   ];
   for (const [key, value, change] of cases) {
-    it(`takes ${key} ${String(value)}`, () => assert.deepEqual(changeFor(key, value), change));
+    it(`takes ${key} ${String(value)}`, () => assert.deepEqual(memberPatchForKey(key, value), change));
   }
 
   it('leaves no member without an address', () => {
-    assert.throws(() => changeFor('cluster.https_address', undefined), /cannot be unset/);
+    assert.throws(() => memberPatchForKey('cluster.https_address', undefined), /cannot be unset/);
   });
 });
 

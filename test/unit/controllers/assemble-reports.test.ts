@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { apiError } from '../../../src/api/api-error.ts';
 import { networkForwards, networks } from '../../../src/api/generated/resources.ts';
 import type { Network } from '../../../src/api/generated/network.ts';
-import { basisOf, type Reported } from '../../../src/api/member-report.ts';
+import { hashReportInputs, type ObjectWithMemberReports } from '../../../src/api/member-report.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createReportAssembler, type AssemblerDeps } from '../../../src/controllers/assemble-reports.ts';
 import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
-import { reportEntry } from '../../../src/hostagent/report-entry.ts';
+import { reportMemberStatusEntry } from '../../../src/hostagent/report-member-status-entry.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -19,12 +19,12 @@ const network: Network = {
 };
 const created = { state: 'Created' };
 
-function start<T extends Reported>(count: number, first: T) {
+function start<T extends ObjectWithMemberReports>(count: number, first: T) {
   const clock = new FakeClock();
   const world = { stored: first, writes: 0, conflicts: 0 };
   const clusterApi = {
     get: () => Promise.resolve(world.stored),
-    mergePatch(_resource: unknown, _name: unknown, { status }: Reported) {
+    mergePatch(_resource: unknown, _name: unknown, { status }: ObjectWithMemberReports) {
       world.conflicts -= 1;
       if (world.conflicts >= 0) return Promise.reject(apiError('Conflict', 'changed'));
       world.writes += 1;
@@ -39,7 +39,7 @@ function start<T extends Reported>(count: number, first: T) {
   const toolsOf = (memberName: string, sendReport = (report: unknown) => take(memberName, report)) =>
     ({ memberName, clock, clusterApi, logger: silentLogger, sendReport }) as unknown as AgentTools;
   const report = (member: string, entry: object | undefined) =>
-    reportEntry(toolsOf(member), networks, network, entry, neverAborted);
+    reportMemberStatusEntry(toolsOf(member), networks, network, entry, neverAborted);
   return { clock, world, take, report, toolsOf };
 }
 
@@ -101,14 +101,14 @@ describe('controllers/assemble-reports', () => {
   it('leaves the write to the member if the leader takes no reports', async () => {
     const { world, toolsOf } = start(3, network);
     const tools = toolsOf('m1', () => Promise.reject(new Error('unknown request')));
-    await reportEntry(tools, networks, network, created, neverAborted);
+    await reportMemberStatusEntry(tools, networks, network, created, neverAborted);
     assert.deepEqual(namesIn(world.stored), ['m1', 'old']);
   });
 
   it("merges the acknowledgements of a forward, and refuses a kind that members don't report on", async () => {
     const forward = { apiVersion: networks.apiVersion, kind: 'NetworkForward', metadata, status: {} };
     const { clock, world, take } = start(3, forward);
-    const report = { plural: networkForwards.plural, name: 'lan', basis: basisOf(forward, ''), entry: 7 };
+    const report = { plural: networkForwards.plural, name: 'lan', basis: hashReportInputs(forward, ''), entry: 7 };
     const taken = Promise.all([take('m1', report), take('m2', report)]);
     await clock.advance(100);
     assert.deepEqual(await taken, [true, true]);

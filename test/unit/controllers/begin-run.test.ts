@@ -9,7 +9,7 @@ import {
 } from '../../../src/api/link/replica.ts';
 import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
 import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
-import { findIncomplete } from '../../../src/reconcilers/replicator/report.ts';
+import { findIncompleteCopyCondition } from '../../../src/reconcilers/replicator/report.ts';
 import { buildInstance, buildVolume, neverAborted, buildCondition } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 
@@ -87,7 +87,7 @@ describe('controllers: a run of a Replicator', () => {
   it('reports a replica as incomplete unless its original has been stopped since before the copy', () => {
     const copied = { copiedAt: '2027-01-01T12:00:00Z', capture: { missingVolumes: ['common'] } };
     const stoppedAt = (lastTransitionTime: string) =>
-      findIncomplete([{ ...transfer, status: copied } as Transfer], (name) =>
+      findIncompleteCopyCondition([{ ...transfer, status: copied } as Transfer], (name) =>
         buildInstance(name, {
           status: { conditions: [{ ...buildCondition('Running', { status: 'False' }), lastTransitionTime }] },
         }),

@@ -3,7 +3,7 @@ import type { Member } from '../../../src/api/generated/member.ts';
 import { compilePlacementExpression } from '../../../src/apiserver/cel/placement-expression.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createRoleController } from '../../../src/controllers/database-roles.ts';
-import { Departures } from '../../../src/consensus/membership/departures.ts';
+import { AnnouncedShutdowns } from '../../../src/consensus/membership/departures.ts';
 import type { ControllerInformers } from '../../../src/controllers/informers.ts';
 import { createDatabaseView, type DatabaseNode } from '../../../src/controllers/views/database-view.ts';
 import { createWorld } from '../../../src/controllers/views/world.ts';
@@ -34,7 +34,7 @@ interface Given {
 function start({ roles, silence = {}, fails = () => false }: Given) {
   const clock = new FakeClock();
   const log: string[] = [];
-  const departures = new Departures(clock);
+  const departures = new AnnouncedShutdowns(clock);
   const names = Object.keys(roles);
   const nodes = new Map(Object.entries(roles));
   const told = new Set<() => void>();

@@ -3,7 +3,7 @@ import { secrets, type Event, type Secret } from '../../../src/api/builtin.ts';
 import { encodeSecretText } from '../../../src/api/formats/secret-text.ts';
 import type { Notifier } from '../../../src/api/generated/notifier.ts';
 import { notifiers } from '../../../src/api/generated/resources.ts';
-import { deliver, type Pace } from '../../../src/controllers/notifier/deliver.ts';
+import { deliver, type NotifierDeliveryState } from '../../../src/controllers/notifier/deliver.ts';
 import { readWebhook } from '../../../src/reconcilers/notifier/build-request.ts';
 import { findSentVersion, isSelected } from '../../../src/reconcilers/notifier/select-events.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -46,7 +46,7 @@ async function prepareDelivery(spec: Partial<Notifier['spec']>, data: Record<str
   for (const type of 'abcde')
     await clusterApi.mergePatch(secrets, { name: 's', namespace: 'muster-system' }, { type }, {});
   const clock = new FakeClock();
-  const pace: Pace = { generation: '', notBeforeMs: 0, failures: 0, upTo: undefined };
+  const pace: NotifierDeliveryState = { generation: '', notBeforeMs: 0, failures: 0, upTo: undefined };
   const read = async (): Promise<Notifier> =>
     (await clusterApi.get(notifiers, { name: 'n' })) ?? assert.fail();
   async function pass(events: readonly Event[], hasConflict = false) {
@@ -167,7 +167,7 @@ describe('controllers/notifier', () => {
         { type: String(count) },
         {},
       );
-    const pace: Pace = { generation: '', notBeforeMs: 0, failures: 0, upTo: undefined };
+    const pace: NotifierDeliveryState = { generation: '', notBeforeMs: 0, failures: 0, upTo: undefined };
     const events = Array.from({ length: 120 }, (_, index) =>
       buildEvent('Member', 'NoHeartbeat', 121 - index),
     );

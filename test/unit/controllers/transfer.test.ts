@@ -3,32 +3,32 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { TransferSpec, TransferStatus } from '../../../src/api/generated/transfer.ts';
 import { replicaOfAnnotation, standbySinceAnnotation, transferLabel } from '../../../src/api/link/replica.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { namePassSnapshot } from '../../../src/controllers/transfer/capture-originals.ts';
+import { namePassSnapshot } from '../../../src/controllers/transfer/snapshot-source-disks.ts';
 import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
-import { handOver, cleanUpTransfer } from '../../../src/controllers/transfer/hand-over.ts';
+import { releaseCopiesPhase, cleanUpTransfer } from '../../../src/controllers/transfer/release-copies-phase.ts';
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { copyDependencies, prepare } from '../../../src/controllers/transfer/prepare.ts';
-import { Side } from '../../../src/controllers/transfer/side.ts';
+import { TransferEndpoint } from '../../../src/controllers/transfer/side.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 
 const run = '0123456789ab';
 const web = { kind: 'Instance', name: 'web' } as const;
 
-function openSide(objects: readonly KubernetesObject[], deeds?: string[]): Side {
+function openSide(objects: readonly KubernetesObject[], deeds?: string[]): TransferEndpoint {
   const api = answerWith(
     [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } }, ...objects],
     deeds,
   );
-  return new Side({ own: api, linked: () => api }, 'rome', 'default', neverAborted);
+  return new TransferEndpoint({ own: api, linked: () => api }, 'rome', 'default', neverAborted);
 }
 
 function buildTransferContext(
   spec: TransferSpec,
   status: TransferStatus,
-  source: Side,
-  target: Side,
+  source: TransferEndpoint,
+  target: TransferEndpoint,
 ): TransferContext {
   const stored = { apiVersion: '', kind: 'Transfer', metadata: { name: 'away', uid: 'secret' }, spec };
   const disks = [{ ...spec.of, uid: 'original' }];
@@ -60,7 +60,7 @@ describe('controllers: a Transfer', () => {
       const context = buildTransferContext(move, { final: true }, openSide([held], deeds), openSide([]));
       const restored = isCopy ? { snapshot: namePassSnapshot(context, web) } : undefined;
       const target = openSide([buildInstance('web', { status: { state: 'Running', restored } })]);
-      await handOver({ ...context, target });
+      await releaseCopiesPhase({ ...context, target });
       return deeds;
     };
     assert.deepEqual(await handOverTo(true), ['delete web']);

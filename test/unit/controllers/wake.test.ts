@@ -32,7 +32,7 @@ import { createNetworkController } from '../../../src/controllers/network.ts';
 import { withProfileSchedules } from '../../../src/controllers/snapshot-schedule.ts';
 import { createStorageVolumeController } from '../../../src/controllers/storage-volume.ts';
 import { createDatabaseView } from '../../../src/controllers/views/database-view.ts';
-import { onUserCount } from '../../../src/controllers/views/wakers.ts';
+import { enqueueOnUsedByChange } from '../../../src/controllers/views/wakers.ts';
 import { createWorld, type World } from '../../../src/controllers/views/world.ts';
 import {
   buildCondition,
@@ -307,7 +307,7 @@ describe('controllers: the users of a profile are counted again', () => {
       for (let index = 0; index < users; index += 1) informers.instances.put(buildSettled(`u${index}`));
       const woken: string[] = [];
       const ended = new AbortController();
-      onUserCount(world, profiles, clock).feed({ add: (key) => woken.push(key) }, ended.signal);
+      enqueueOnUsedByChange(world, profiles, clock).feed({ add: (key) => woken.push(key) }, ended.signal);
       informers.instances.put(change);
       await clock.advance(secondMs);
       assert.equal(woken.length, soon);

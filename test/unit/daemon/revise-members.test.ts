@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../src/api/generated/member.ts';
-import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
-import { unavailability } from '../../../src/reconcilers/member/availability.ts';
+import { rewriteRestoredMembers } from '../../../src/daemon/commands/cluster/rewrite-restored-members.ts';
+import { findUnschedulableReason } from '../../../src/reconcilers/member/availability.ts';
 import { buildMember } from '../../support/build-objects.ts';
 
 describe('daemon: the members of a restored cluster', () => {
@@ -12,9 +12,9 @@ describe('daemon: the members of a restored cluster', () => {
       value: Buffer.from(JSON.stringify(buildMember(name))),
     }));
     const self = { id: '2', name: 'a', address: 'a:8443', publicKeySha256: '', failureDomain: 0 };
-    const revised = reviseMembers(entries, self, 0).flatMap((one) =>
+    const revised = rewriteRestoredMembers(entries, self, 0).flatMap((one) =>
       one.kind === 'put' ? [JSON.parse(Buffer.from(one.value).toString()) as Member] : [],
     );
-    assert.deepEqual(revised.map(unavailability), [undefined, 'is offline']);
+    assert.deepEqual(revised.map(findUnschedulableReason), [undefined, 'is offline']);
   });
 });

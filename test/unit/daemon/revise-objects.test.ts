@@ -3,13 +3,13 @@ import type { BackupRestore } from '../../../src/api/generated/backup-restore.ts
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
-import { findDueRequests, findErasing } from '../../../src/api/storage/disk-requests.ts';
+import { findPendingDiskRequests, findDiskReplacingOperation } from '../../../src/api/storage/disk-requests.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { abandonOperations, abandonRestores } from '../../../src/daemon/commands/cluster/abandon-work.ts';
-import { createReviser } from '../../../src/daemon/commands/cluster/create-reviser.ts';
-import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
-import { reviseObjects } from '../../../src/daemon/commands/cluster/revise-objects.ts';
+import { createObjectRewriter } from '../../../src/daemon/commands/cluster/create-object-rewriter.ts';
+import { rewriteRestoredMembers } from '../../../src/daemon/commands/cluster/rewrite-restored-members.ts';
+import { resetRestoredObjects } from '../../../src/daemon/commands/cluster/reset-restored-objects.ts';
 import { planOperation } from '../../../src/operations/plan-operation.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 
@@ -19,7 +19,7 @@ const nowMs = Date.parse(creationTimestamp) + 3_600_000;
 function restore<T>(
   plural: string,
   object: T,
-  revise = (entries: StoredEntry[]): readonly WriteOperation[] => reviseObjects(entries, undefined, nowMs),
+  revise = (entries: StoredEntry[]): readonly WriteOperation[] => resetRestoredObjects(entries, undefined, nowMs),
 ): T {
   const value = Buffer.from(JSON.stringify(object));
   const [write] = revise([{ key: `/registry/muster.dev/${plural}/one`, value, revision: 1 }]);
@@ -38,8 +38,8 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
     const request = { name: 'op', uid: 'own', action: 'Rebuild', diskID: 'd-0', phase: 'Started' } as const;
     const status = { imageDigest: 'sha256:1', diskID: 'd-0', operation: request };
     const target = restore('instances', buildInstance('web', { spec: { image: 'a' }, status }));
-    assert.equal(findErasing(target), undefined);
-    assert.equal(findErasing(restore('storagevolumes', { spec: {}, status })), undefined);
+    assert.equal(findDiskReplacingOperation(target), undefined);
+    assert.equal(findDiskReplacingOperation(restore('storagevolumes', { spec: {}, status })), undefined);
     const operation = restore('operations', build({ diskID: 'd-0' }));
     assert.equal(
       planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs }),
@@ -50,9 +50,9 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
   it('does not carry out a request in the spec, and fails its Operation', () => {
     const spec = { image: 'a', rebuild: 'once', restore: { snapshot: 'good' } };
     const target = restore('instances', buildInstance('web', { spec, status: { imageDigest: 'sha256:1' } }));
-    assert.deepEqual([findDueRequests(target), target.spec], [{}, spec]);
+    assert.deepEqual([findPendingDiskRequests(target), target.spec], [{}, spec]);
     const volume = restore('storagevolumes', { spec: { restore: spec.restore }, status: { path: '/v' } });
-    assert.deepEqual(findDueRequests(volume as never), {});
+    assert.deepEqual(findPendingDiskRequests(volume as never), {});
     assert.equal(
       restore('operations', build({ request: 'once' })).status?.outcome?.reason,
       'ClusterRestored',
@@ -61,7 +61,7 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
 
   it('fails unfinished Operations and restores after a recovery, and keeps finished ones', () => {
     const recover = (entries: StoredEntry[]) => {
-      const revise = createReviser((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
+      const revise = createObjectRewriter((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
       return [
         ...abandonOperations(revise, 'recovered', nowMs),
         ...abandonRestores(revise, 'recovered', nowMs),
@@ -92,7 +92,7 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
   it('does not remove a member, which is only offline until it rejoins', () => {
     const member = { metadata: { name: 'n2' }, spec: { evacuation: { remove: true } } } as Member;
     const self = { name: 'n1' } as Peer;
-    const { spec } = restore('members', member, (entries) => reviseMembers(entries, self, nowMs));
+    const { spec } = restore('members', member, (entries) => rewriteRestoredMembers(entries, self, nowMs));
     assert.equal(spec.evacuation?.remove, undefined);
   });
 });

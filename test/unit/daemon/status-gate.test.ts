@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../src/api/api-error.ts';
-import { createStatusGate } from '../../../src/daemon/run/status-gate.ts';
+import { createStaleStatusReadBarrier } from '../../../src/daemon/run/stale-status-read-barrier.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-describe('daemon/run/status-gate', () => {
+describe('daemon/run/stale-status-read-barrier', () => {
   it('holds a request until it opens', async () => {
     const clock = new FakeClock();
-    const gate = createStatusGate(clock);
+    const gate = createStaleStatusReadBarrier(clock);
     const order: string[] = [];
     const request = gate.pass(neverAborted).then(() => order.push('passed'));
     await clock.advance(5_000);
@@ -19,7 +19,7 @@ describe('daemon/run/status-gate', () => {
 
   it('asks a client to retry after ten seconds, and gives up on the host agent after two minutes', async () => {
     const clock = new FakeClock();
-    const gate = createStatusGate(clock);
+    const gate = createStaleStatusReadBarrier(clock);
     const refused = assert.rejects(gate.pass(neverAborted), (error) =>
       isApiError(error, 'ServiceUnavailable'),
     );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { decodeYaml } from '../../../src/apiserver/schema/decode-yaml.ts';
 import { decodeText } from '../../../src/documents/decode-text.ts';
-import { Fields } from '../../../src/documents/fields.ts';
+import { MapFieldReader } from '../../../src/documents/fields.ts';
 import { parseDocument } from '../../../src/documents/parse-yaml.ts';
 import { readBytes, readTextFile } from '../../../src/documents/read-text.ts';
 import { toJson, type Schema } from '../../../src/documents/to-json.ts';
@@ -152,7 +152,7 @@ describe('documents/to-json', () => {
 });
 
 describe('documents/fields', () => {
-  const open = (text: string): Fields => new Fields(parseDocument(text, 'f.yaml'));
+  const open = (text: string): MapFieldReader => new MapFieldReader(parseDocument(text, 'f.yaml'));
 
   it('gives text as typed, and takes yes for true', () => {
     const fields = open('a: {id: 0123, v: 1.10, e: }\nb: yes\nc: [010]\nd:');

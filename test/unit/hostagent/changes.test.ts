@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { createProgressMeter } from '../../../src/api/formats/progress.ts';
-import { repeatWhileShrinking } from '../../../src/hostagent/move/repeat-passes.ts';
+import { repeatPrecopyPasses } from '../../../src/hostagent/move/repeat-passes.ts';
 import { parseThinDump } from '../../../src/hostagent/storage/lvm/thin-changes.ts';
 import { parseStreamDump } from '../../../src/hostagent/storage/zfs/zfs-changes.ts';
-import { listSuspectFiles } from '../../../src/hostagent/transfer/plan-refresh.ts';
+import { listPossiblyChangedFiles } from '../../../src/hostagent/transfer/plan-refresh.ts';
 
 describe('the changes that a pool reports', () => {
   it('reads writes and freed ranges from zstream, and fails if it has skipped a record', async () => {
@@ -41,7 +41,7 @@ describe('the changes that a pool reports', () => {
 describe('the refresh of a replica', () => {
   const lines = ['\ta:0:0 x y', 'b:0:0 x y', 'c:0:0 x y', '\tc:10:5 x y', 'c:15:5 x y', '\tc:5:5 x y'];
   const list = (isSampled: boolean) =>
-    Array.fromAsync(listSuspectFiles(Readable.from(lines), () => isSampled));
+    Array.fromAsync(listPossiblyChangedFiles(Readable.from(lines), () => isSampled));
 
   it('compares the files that have lost their pair, except for their equal ranges', async () => {
     assert.deepEqual(await list(false), [
@@ -87,7 +87,7 @@ describe('a long copy', () => {
   ] as const)
     it(`ends the passes of a move after those of ${seconds.join(', ')} s`, async () => {
       let passes = 0;
-      await repeatWhileShrinking(clock, () =>
+      await repeatPrecopyPasses(clock, () =>
         Promise.resolve(void (nowMs += 1_000 * (seconds[passes++] ?? 99))),
       );
       assert.equal(passes, count);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { describeMisplaced } from '../../../src/hostagent/volume/describe-misplaced.ts';
+import { buildCannotMoveCondition } from '../../../src/hostagent/volume/build-cannot-move-condition.ts';
 import { buildCondition } from '../../support/build-objects.ts';
 
-describe('hostagent/volume/describe-misplaced', () => {
+describe('hostagent/volume/build-cannot-move-condition', () => {
   const say = (reason: string, status: 'False' | 'True') =>
-    describeMisplaced({
+    buildCannotMoveCondition({
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'StorageVolume',
       metadata: { name: 'data' },

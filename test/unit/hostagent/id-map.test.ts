@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseIds, chooseManyIds, countIds, groupOfIds, idsOfOwner } from '../../../src/hostagent/id-map.ts';
+import { chooseIdRange, chooseLargeIdRange, idCountFromOwnerGid, ownerGidOfIdRange, idMapFromOwner } from '../../../src/hostagent/id-map.ts';
 
 const each = 65_536;
 const all = { base: 1_000_000, count: 4 * each };
@@ -7,7 +7,7 @@ const all = { base: 1_000_000, count: 4 * each };
 describe('hostagent/id-map', () => {
   it('gives each volume ids of its own, and never the first ones', () => {
     const taken = new Set<number>();
-    for (const volume of ['a', 'b', 'c']) taken.add(chooseIds(all, volume, taken).base);
+    for (const volume of ['a', 'b', 'c']) taken.add(chooseIdRange(all, volume, taken).base);
     assert.deepEqual(
       [...taken].toSorted((a, b) => a - b),
       [1, 2, 3].map((part) => all.base + part * each),
@@ -16,34 +16,34 @@ describe('hostagent/id-map', () => {
 
   it("shares an ID range if all are taken, or if the host's range is small", () => {
     const taken = new Set([1, 2, 3].map((part) => all.base + part * each));
-    assert(taken.has(chooseIds(all, 'd', taken).base));
+    assert(taken.has(chooseIdRange(all, 'd', taken).base));
     const small = { base: 100_000, count: each };
-    assert.deepEqual(chooseIds(small, 'a', new Set()), small);
+    assert.deepEqual(chooseIdRange(small, 'a', new Set()), small);
   });
 
   it('gives a large map consecutive free parts of the upper half, or refuses', () => {
     const range = { base: all.base, count: 10 * each };
     const taken = new Set([range.base + 8 * each]);
-    const own = chooseManyIds(range, 2 * each + 1, taken);
+    const own = chooseLargeIdRange(range, 2 * each + 1, taken);
     assert.deepEqual(own, { base: range.base + 5 * each, count: 3 * each });
-    assert.deepEqual(idsOfOwner(range, own.base, countIds(own.base, groupOfIds(own))), own);
-    assert.throws(() => chooseManyIds(range, 4 * each, taken), /no 262144 consecutive IDs are free/);
+    assert.deepEqual(idMapFromOwner(range, own.base, idCountFromOwnerGid(own.base, ownerGidOfIdRange(own))), own);
+    assert.throws(() => chooseLargeIdRange(range, 4 * each, taken), /no 262144 consecutive IDs are free/);
   });
 
   it("recovers a volume's ID range from the owner of its directory", () => {
-    const own = chooseIds(all, 'a', new Set());
-    for (const owner of [own.base, own.base + 5]) assert.deepEqual(idsOfOwner(all, owner), own);
+    const own = chooseIdRange(all, 'a', new Set());
+    for (const owner of [own.base, own.base + 5]) assert.deepEqual(idMapFromOwner(all, owner), own);
     for (const owner of [all.base, 0, all.base + 4 * each]) {
-      assert.deepEqual(idsOfOwner(all, owner), all);
+      assert.deepEqual(idMapFromOwner(all, owner), all);
     }
   });
 
   it('leaves the upper half to large maps while the lower half has free parts', () => {
     const range = { base: all.base, count: 1_000_000_000 };
     const taken = new Set<number>();
-    for (let index = 0; index < 500; index++) taken.add(chooseIds(range, `v${index}`, taken).base);
+    for (let index = 0; index < 500; index++) taken.add(chooseIdRange(range, `v${index}`, taken).base);
     assert.equal(taken.size, 500);
     assert(Math.max(...taken) < range.base + range.count / 2);
-    assert.equal(chooseManyIds(range, 256 * each, taken).count, 256 * each);
+    assert.equal(chooseLargeIdRange(range, 256 * each, taken).count, 256 * each);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { namespaceOfVolume } from '../../../src/hostagent/instance/names.ts';
 import { createJobs, type Jobs, type Work } from '../../../src/hostagent/jobs.ts';
-import { nameSlot } from '../../../src/hostagent/standby/name-slot.ts';
+import { nameStandbySlotVolume } from '../../../src/hostagent/standby/name-standby-slot-volume.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -146,7 +146,7 @@ describe('hostagent/jobs', () => {
 
   it('counts the jobs on a standby copy for the namespace of its original', () => {
     const slots = ['red_a_1', 'volume_red_b_1'].map((volume) =>
-      nameSlot({ hostName: 'red_a', volume, pool: 'local' }, 1),
+      nameStandbySlotVolume({ hostName: 'red_a', volume, pool: 'local' }, 1),
     );
     assert.deepEqual(slots.map(namespaceOfVolume), ['red', 'red']);
   });

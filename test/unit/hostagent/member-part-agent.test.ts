@@ -5,8 +5,8 @@ import { storagePools } from '../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
 import {
-  concernsInstancesOn,
-  concernsPartOf,
+  changeAffectsInstancesOn,
+  changeAffectsMember,
   createMemberPartAgent,
 } from '../../../src/hostagent/member-part-agent.ts';
 import type { RecordStore } from '../../../src/hostagent/record-store.ts';
@@ -249,8 +249,8 @@ describe('hostagent/member-part-agent: what concerns a member', () => {
         metadata: { ...before.metadata, ...metadata },
         status: { ...before.status, ...status },
       };
-      assert.equal(concernsPartOf('n1')({ key: 'br', before, after }), want);
-      assert.equal(concernsInstancesOn('n1')({ key: 'br', before, after }), wantInstances);
+      assert.equal(changeAffectsMember('n1')({ key: 'br', before, after }), want);
+      assert.equal(changeAffectsInstancesOn('n1')({ key: 'br', before, after }), wantInstances);
     });
   }
 });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { followNics, followReferences } from '../../../src/hostagent/follow-references.ts';
+import { watchNicNetworks, watchInstanceReferences } from '../../../src/hostagent/watch-instance-references.ts';
 import type { HostAgentDeps } from '../../../src/hostagent/host-agent-deps.ts';
 import { createInformers, type AgentInformers } from '../../../src/hostagent/informers.ts';
-import { createDirectoryLoop } from '../../../src/hostagent/loops/directory-loop.ts';
+import { createDnsNamesLoop } from '../../../src/hostagent/loops/directory-loop.ts';
 import { followPolicies } from '../../../src/hostagent/network/follow-policies.ts';
 import type { NicOwner } from '../../../src/hostagent/network/policies.ts';
-import { followZoneContent } from '../../../src/runtime/follow-zone-content.ts';
+import { changedDnsZoneKeys } from '../../../src/runtime/changed-dns-zone-keys.ts';
 import type { KeyStream } from '../../../src/runtime/key-stream.ts';
 import {
   buildCondition,
@@ -175,7 +175,7 @@ describePasses(
 
 describePasses(
   'networks for their NICs',
-  (informers, clock) => followNics(informers, { clock, memberName: 'a' }),
+  (informers, clock) => watchNicNetworks(informers, { clock, memberName: 'a' }),
   [
     {
       name: 'a deleted instance: its network',
@@ -191,7 +191,7 @@ describePasses(
   ],
 );
 
-describePasses('instances', (informers, clock) => followReferences(informers, { clock, memberName: 'a' }), [
+describePasses('instances', (informers, clock) => watchInstanceReferences(informers, { clock, memberName: 'a' }), [
   {
     name: 'an image: its user',
     change: ({ images }) => images.put(buildImage('red')),
@@ -215,7 +215,7 @@ describePasses('instances', (informers, clock) => followReferences(informers, { 
   },
 ]);
 
-describePasses('zones', ({ zones, ports }, clock) => followZoneContent(zones, ports, clock), [
+describePasses('zones', ({ zones, ports }, clock) => changedDnsZoneKeys(zones, ports, clock), [
   {
     name: 'a port: the zone of its network',
     change: ({ ports }) => ports.put(buildPort('web', 'red')),
@@ -236,7 +236,7 @@ describePasses(
   'the names of networks',
   (informers, clock) => {
     const deps = { clock, logger: silentLogger, memberName: 'a' } as unknown as HostAgentDeps; // its queue does not run
-    return createDirectoryLoop(deps, informers).keys;
+    return createDnsNamesLoop(deps, informers).keys;
   },
   [
     {

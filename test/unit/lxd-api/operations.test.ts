@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { Call, Caller, OperationOrder } from '../../../src/lxd-api/call.ts';
+import type { Call, Caller, StartOperationOptions } from '../../../src/lxd-api/call.ts';
 import { Operations } from '../../../src/lxd-api/operations.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const caller = { name: 'lxd-laptop', uid: '1', groups: [] } as unknown as Caller;
 const call = { caller, namespace: 'web', lasting: new AbortController().signal } as Call;
-const order: OperationOrder = { description: 'Executing command', run: () => Promise.resolve() };
+const order: StartOperationOptions = { description: 'Executing command', run: () => Promise.resolve() };
 const large = { ...order, metadata: { environment: { TEXT: 'x'.repeat(100_000) } } };
 
 describe("LXD's API: operations", () => {

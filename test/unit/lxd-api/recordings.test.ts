@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Call } from '../../../src/lxd-api/call.ts';
-import { recordingsOf } from '../../../src/lxd-api/streams/recordings.ts';
+import { execOutputRecordingsOf } from '../../../src/lxd-api/streams/recordings.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const full = Buffer.alloc(16 * 1024 ** 2);
@@ -11,7 +11,7 @@ describe("LXD's API: recorded output", () => {
     const member = { operations: {}, lasting: new AbortController().signal, clock: new FakeClock() };
     const callIn = (namespace: string) =>
       ({ ...member, namespace, caller: { name: namespace }, param: () => 'web' }) as unknown as Call;
-    const recordings = recordingsOf(callIn(''));
+    const recordings = execOutputRecordingsOf(callIn(''));
     /** Prints the same to both streams, and keeps running. */
     const begin = (namespace: string, output: Buffer) => {
       const streams = recordings.begin(callIn(namespace));

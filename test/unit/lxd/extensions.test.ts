@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Body } from '../../../src/lxd-api/body.ts';
-import { groups } from '../../../src/lxd-api/routes.ts';
+import { routeGroups } from '../../../src/lxd-api/routes.ts';
 
 describe("the extensions of LXD's API", () => {
   const page = readFileSync('docs/reference/lxd-api/extensions.md', 'utf8');
-  const announced = new Set(groups.flatMap(({ extensions }) => extensions));
+  const announced = new Set(routeGroups.flatMap(({ extensions }) => extensions));
   const listIn = (heading: string, pattern = /(?<=`)[\w-]+(?=`)/g) =>
     page
       .split('\n## ')

@@ -12,7 +12,7 @@ import {
   replicatorForm,
 } from '../../../src/lxd/forms/cluster-forms.ts';
 import { instanceForm, profileForm } from '../../../src/lxd/forms/instance-forms.ts';
-import type { LxdForm, Site } from '../../../src/lxd/forms/lxd-form.ts';
+import type { LxdForm, TranslationContext } from '../../../src/lxd/forms/lxd-form.ts';
 import { aclForm, networkForm } from '../../../src/lxd/forms/network-forms.ts';
 import { readDocument } from '../../../src/lxd/forms/read-document.ts';
 import { poolForm, volumeForm } from '../../../src/lxd/forms/storage-forms.ts';
@@ -40,7 +40,7 @@ const known = {
   addresses: ['[::]:8443'],
 };
 
-function read(name: keyof typeof forms, text: string, stored: object = {}, more: Partial<Site> = {}) {
+function read(name: keyof typeof forms, text: string, stored: object = {}, more: Partial<TranslationContext> = {}) {
   const crd = load(readFileSync(new URL(`../../../crds/${name}.yaml`, import.meta.url), 'utf8'));
   const schema = valueAt(crd, ['spec', 'versions', '0', 'schema', 'openAPIV3Schema']) as Schema;
   const kind = {

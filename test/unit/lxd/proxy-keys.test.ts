@@ -5,7 +5,7 @@ import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { readInventory } from '../../../src/cli/adopt/read-inventory.ts';
 import { parsePreseed } from '../../../src/cli/init/parse-preseed.ts';
 import { translatePreseed } from '../../../src/cli/init/translate.ts';
-import { checkOneLogin, translateProxyKeys } from '../../../src/lxd/proxy-keys.ts';
+import { checkSharedProxyCredentials, translateProxyKeys } from '../../../src/lxd/proxy-keys.ts';
 import { clusterChangeFor } from '../../../src/lxd/cluster-settings.ts';
 
 const translate = (values: Readonly<Record<string, string | undefined>>) =>
@@ -35,7 +35,7 @@ describe('cli/init/translateProxyKeys', () => {
 
   it('sends no login to a proxy that it was not given for', () => {
     const check = (stored: object, https: string): void =>
-      checkOneLogin(stored, translateProxyKeys(new Map([['core.proxy_https', https]])) ?? { proxy: {} });
+      checkSharedProxyCredentials(stored, translateProxyKeys(new Map([['core.proxy_https', https]])) ?? { proxy: {} });
     const withLogin = { http: 'http://a:3128', credentialsSecretName: 'proxy-credentials' };
     assert.throws(() => check(withLogin, 'b:3128'), /set both keys in one command/);
     assert.throws(() => check({ http: 'http://a:3128' }, 'ann:x@b:3128'), /set both keys in one command/);

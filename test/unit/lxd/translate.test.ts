@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { Values } from '../../../src/lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../../src/lxd/lxd-objects.ts';
 import { mapName, mapNames } from '../../../src/lxd/map-name.ts';
 import { translateAcl } from '../../../src/lxd/translate-acl.ts';
-import { plainNaming, translateDevices } from '../../../src/lxd/translate-devices.ts';
+import { defaultNameMapper, translateDevices } from '../../../src/lxd/translate-devices.ts';
 import { translateInstance } from '../../../src/lxd/translate-instance.ts';
 import { translateNetwork } from '../../../src/lxd/translate-network.ts';
 import { translatePool } from '../../../src/lxd/translate-pool.ts';
@@ -57,7 +57,7 @@ describe('cli: the objects of LXD', () => {
     });
   });
 
-  const devices: readonly (readonly [Values, object, ...string[]])[] = [
+  const devices: readonly (readonly [LxdConfigMap, object, ...string[]])[] = [
     [
       { type: 'disk', pool: 'p', source: 'V', path: '/v' },
       { type: 'disk', disk: { path: '/v', volume: 'v' } },
@@ -76,7 +76,7 @@ describe('cli: the objects of LXD', () => {
   ];
   for (const [device, d, ...left] of devices) {
     it(`translates ${JSON.stringify(device)}`, () =>
-      assert.deepEqual(translateDevices({ d: device }, plainNaming), { spec: { d }, left }));
+      assert.deepEqual(translateDevices({ d: device }, defaultNameMapper), { spec: { d }, left }));
   }
 
   it('translates an ACL without allowing more traffic', () => {

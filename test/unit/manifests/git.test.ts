@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { formatDiagnostic } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
-import { isExemptFromPruning } from '../../../src/manifests/git/list-pruned.ts';
+import { isExemptFromPruning } from '../../../src/manifests/git/list-objects-to-prune.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
 import { listKinds } from '../../../src/manifests/kinds.ts';

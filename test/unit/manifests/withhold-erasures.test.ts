@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { GitError } from '../../../src/api/cluster/git.ts';
 import type { GitRepository } from '../../../src/api/generated/git-repository.ts';
 import type { Erasure } from '../../../src/manifests/git/erasure.ts';
-import type { Fetched, Kept } from '../../../src/manifests/git/repository-state.ts';
+import type { LastFetchResult, EnforcedCommit } from '../../../src/manifests/git/repository-state.ts';
 import { withholdErasure } from '../../../src/manifests/git/withhold-erasures.ts';
 import { buildConfigMap, buildRepository } from '../../support/workloads/git-objects.ts';
 
 interface Case {
-  readonly fetched?: Partial<Fetched>;
+  readonly fetched?: Partial<LastFetchResult>;
   readonly spec?: Partial<GitRepository['spec']>;
   readonly erasure?: Partial<Erasure>;
   readonly isApplied?: boolean;
@@ -25,7 +25,7 @@ function decide({ fetched, spec, erasure, isApplied = true }: Case): string | un
     fetchesBegun: 2,
     fetched: { ...asked, serial: 2, generation: 2, syncRequest: undefined, content: undefined, ...fetched },
   };
-  const kept = { isApplied, stored: { ...asked, content: buildContent('c1') } } as unknown as Kept; // the fields that it reads
+  const kept = { isApplied, stored: { ...asked, content: buildContent('c1') } } as unknown as EnforcedCommit; // the fields that it reads
   const earlier = { ...seen, seenAfterFetch: 1, cause: 'awaitsFetch' } as const;
   return withholdErasure(state, kept, { ...seen, ...erasure }, earlier)?.cause;
 }

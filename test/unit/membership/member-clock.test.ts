@@ -3,9 +3,9 @@ import { globSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { earliestNow, latestNow, systemClock } from '../../../src/base/clock.ts';
+import { nowLowerBound, nowUpperBound, systemClock } from '../../../src/base/clock.ts';
 import { openMemberClock } from '../../../src/membership/clock/clock-references.ts';
-import { expectTime, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
+import { estimateTimeAtStartup, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -16,7 +16,7 @@ function jumpBy(skewMs: number) {
   const host = { ...systemClock, now: () => startMs, monotonicMs: () => 0 };
   const clock = new MemberClock(host, startMs);
   host.now = () => startMs + skewMs;
-  const read = () => [earliestNow(clock), clock.now(), latestNow(clock)].map((ms) => (ms - startMs) / dayMs);
+  const read = () => [nowLowerBound(clock), clock.now(), nowUpperBound(clock)].map((ms) => (ms - startMs) / dayMs);
   return { clock, host, read };
 }
 
@@ -47,10 +47,10 @@ describe("a member's clock", () => {
 
   it('accounts for a stop by the uptime, and for a reboot of up to an hour', () => {
     const record = { timeMs: 0, bootId: 'a', uptimeMs: 0 };
-    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'a', uptimeMs: dayMs }), dayMs);
-    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'a', uptimeMs: 5 }), 5);
-    assert.equal(expectTime(record, { timeMs: 600_000, bootId: 'b', uptimeMs: 5 }), 600_000);
-    assert.equal(expectTime(record, { timeMs: dayMs, bootId: 'b', uptimeMs: 5 }), 5);
+    assert.equal(estimateTimeAtStartup(record, { timeMs: dayMs, bootId: 'a', uptimeMs: dayMs }), dayMs);
+    assert.equal(estimateTimeAtStartup(record, { timeMs: dayMs, bootId: 'a', uptimeMs: 5 }), 5);
+    assert.equal(estimateTimeAtStartup(record, { timeMs: 600_000, bootId: 'b', uptimeMs: 5 }), 600_000);
+    assert.equal(estimateTimeAtStartup(record, { timeMs: dayMs, bootId: 'b', uptimeMs: 5 }), 5);
   });
 
   it('needs a majority of at least two hosts', () => {
@@ -68,7 +68,7 @@ const pinned = 'only the key of the certificate counts';
 /** The files that read the plain time and can delete or sign, with the reason why that time decides nothing irreversible. */
 const harmless: Readonly<Record<string, string>> = {
   'apiserver/builtin-controllers/definition.ts': stamp,
-  'apiserver/builtin-controllers/edit-stored.ts': stamp,
+  'apiserver/builtin-controllers/update-stored-object.ts': stamp,
   'apiserver/builtin-controllers/session.ts': again,
   'apiserver/subresources/certificate.ts': again,
   'backup/capture/capture-group.ts': stamp,
@@ -81,27 +81,27 @@ const harmless: Readonly<Record<string, string>> = {
   'daemon/commands/init.ts': reissued,
   'daemon/git/webhook-route.ts': stamp,
   'daemon/run/serve-api.ts': again,
-  'hostagent/trash/trash-space.ts': pace,
+  'hostagent/trash/trash-space-reclaimer.ts': pace,
   'membership/client/find-reachable-member.ts': pinned,
   'membership/client/fetch-token.ts': pinned,
   'membership/client/issue-join-token.ts': again,
-  'membership/files/complete-identity.ts': reissued,
+  'membership/files/ensure-controller-certificate.ts': reissued,
   'membership/files/write-member.ts': reissued,
   'membership/joining/token-claim.ts': again,
   'membership/links/exchange-token.ts': again,
-  'membership/links/link-pass.ts': pinned,
-  'restore/apply/refill-disks.ts': stamp,
+  'membership/links/link-reconcile-context.ts': pinned,
+  'restore/apply/restore-into-existing-objects.ts': stamp,
   'restore/reconcile-restores.ts': stamp,
 };
 
 describe('irreversible decisions that read the wall clock', () => {
-  it('read `earliestNow`, or are listed as harmless', () => {
+  it('read `nowLowerBound`, or are listed as harmless', () => {
     const source = path.join(import.meta.dirname, '../../../src');
     const irreversible =
-      /[aA]pi\.delete\b|\b(createAuthority|deleteEntries|dropTrashItem|sign[A-Z]\w*|withRenewedUsers)\(/;
+      /[aA]pi\.delete\b|\b(createAuthority|deleteEntries|dropTrashItem|sign[A-Z]\w*|withRenewedClientCerts)\(/;
     const found = globSync('**/*.ts', { cwd: source, exclude: ['cli/**'] }).filter((file) => {
       const text = readFileSync(path.join(source, file), 'utf8');
-      return irreversible.test(text) && /[cC]lock\.now\(\)/.test(text) && !text.includes('earliestNow(');
+      return irreversible.test(text) && /[cC]lock\.now\(\)/.test(text) && !text.includes('nowLowerBound(');
     });
     assert.deepEqual(found.toSorted(), Object.keys(harmless).toSorted());
   });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 
 import { instances } from '../../../src/api/generated/resources.ts';
-import { withdrawRename } from '../../../src/operations/withdraw-rename.ts';
+import { rollBackFailedRename } from '../../../src/operations/roll-back-failed-rename.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
-describe('operations/withdraw-rename', () => {
+describe('operations/roll-back-failed-rename', () => {
   const buildHeir = (status = {}) =>
     buildInstance('shop', { uid: 'new', spec: { renamedFrom: 'web' }, status });
   const buildFormer = (uid: string) => buildInstance('web', { status: { renamedTo: { name: 'shop', uid } } });
@@ -17,7 +17,7 @@ describe('operations/withdraw-rename', () => {
   ] as const)
     it(name, async () => {
       const clusterApi = new MemoryClusterApi([heir, ...others]);
-      const isWithdrawn = await withdrawRename({ clusterApi, signal: new AbortController().signal }, heir);
+      const isWithdrawn = await rollBackFailedRename({ clusterApi, signal: new AbortController().signal }, heir);
       assert.deepEqual(
         [isWithdrawn, (await clusterApi.get(instances, heir.metadata)) === undefined],
         [want, want],

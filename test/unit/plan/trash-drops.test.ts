@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as resources from '../../../src/api/generated/resources.ts';
-import { followTrashDrops } from '../../../src/plan/effects/trash.ts';
+import { forecastTrashEvictions } from '../../../src/plan/effects/trash.ts';
 import { OverlayStore } from '../../../src/plan/overlay-store.ts';
 import { Scenario } from '../../../src/plan/scenario.ts';
 import { buildImage, buildPool, buildTrashItem, buildVolume } from '../../support/build-objects.ts';
@@ -29,7 +29,7 @@ function plan(poolSpec: object, spec: object) {
     ...buildVolume('new'),
     spec: { pool: 'local', member: 'n1', ...spec },
   });
-  followTrashDrops(scenario);
+  forecastTrashEvictions(scenario);
   return items
     .map(({ metadata }) => scenario.effectsOf(resources.trashItems, metadata)[0]?.type ?? 'kept')
     .join();

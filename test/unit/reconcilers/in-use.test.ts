@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { inUse, protection } from '../../../src/reconcilers/in-use.ts';
+import { inUse, inUseProtectionStep } from '../../../src/reconcilers/in-use.ts';
 import { buildProfile, runStep } from '../../support/build-objects.ts';
 
 describe('reconcilers/in-use', () => {
@@ -62,7 +62,7 @@ describe('reconcilers/in-use', () => {
       });
       const deps = { listUsers: () => users, listHolders: () => holders };
       const outcome = await runStep(inUse, object, deps);
-      await runStep(protection, object, deps);
+      await runStep(inUseProtectionStep, object, deps);
       assert.deepEqual([outcome, object.metadata.finalizers ?? []], [want, keeps]);
     });
   }

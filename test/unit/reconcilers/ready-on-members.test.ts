@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ready } from '../../../src/reconcilers/created-on-members.ts';
+import { poolOrNetworkReadyStep } from '../../../src/reconcilers/created-on-members.ts';
 import { buildNetwork, buildPool, runStep } from '../../support/build-objects.ts';
 
 describe('reconcilers/created-on-members: Ready', () => {
@@ -41,7 +41,7 @@ describe('reconcilers/created-on-members: Ready', () => {
       );
       for (const build of [buildNetwork, buildPool]) {
         const draft = build('local', { status: { members } });
-        assert.equal(await runStep(ready, draft, { listOnlineMembers: () => online }), want);
+        assert.equal(await runStep(poolOrNetworkReadyStep, draft, { listOnlineMembers: () => online }), want);
       }
     });
   }

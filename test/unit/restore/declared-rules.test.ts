@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { carryMarks } from '../../../src/api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../../src/api/copy-labels-and-annotations.ts';
 import { markRules } from '../../../src/api/generated/marks.ts';
 import { referenceFields } from '../../../src/api/generated/references.ts';
-import { identityOf, markIdentity, relateRecord } from '../../../src/api/identity.ts';
+import { identityOf, buildIdentityAnnotation, matchRecordedIdentity } from '../../../src/api/identity.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { findReferences, isDependency } from '../../../src/api/references/find-references.ts';
 import { planRestore } from '../../../src/restore/plan/plan-restore.ts';
@@ -79,7 +79,7 @@ describe('restore: each label and annotation', () => {
     it(`${key} survives a copy and a restore as declared`, () => {
       const volume = buildDisk('StorageVolume', 'data', { labels: { [key]: 'kept' } });
       const results = [
-        carryMarks(volume.metadata),
+        copyLabelsAndAnnotations(volume.metadata),
         restore([volume]).object.metadata,
         restore([volume], [], { to: { name: 'other' } }).object.metadata,
       ];
@@ -94,7 +94,7 @@ for (const kind of Object.keys(disks))
   describe(`restore: the identity of each ${kind}`, () => {
     const first = buildDisk(kind, 'db');
     const record = { name: 'db', identity: identityOf(first.metadata) };
-    const renamed = buildDisk(kind, 'main', { annotations: markIdentity('main', first.metadata) });
+    const renamed = buildDisk(kind, 'main', { annotations: buildIdentityAnnotation('main', first.metadata) });
     const namesake = buildDisk(kind, 'db', { uid: 'later' });
     const identityAfter = (...asked: [KubernetesObject[]?, object?]) =>
       identityOf({ ...restore([first], ...asked).object.metadata, uid: 'later' });
@@ -109,9 +109,9 @@ for (const kind of Object.keys(disks))
     });
 
     it('decides whose record it is, once its name is reused', () => {
-      assert.equal(relateRecord(record, 'main', [renamed, namesake]), 'own');
-      assert.equal(relateRecord(record, 'db', [renamed, namesake]), undefined);
-      assert.equal(relateRecord(record, 'db', [namesake]), 'namesake');
-      assert.equal(relateRecord(record, 'db', []), 'own');
+      assert.equal(matchRecordedIdentity(record, 'main', [renamed, namesake]), 'own');
+      assert.equal(matchRecordedIdentity(record, 'db', [renamed, namesake]), undefined);
+      assert.equal(matchRecordedIdentity(record, 'db', [namesake]), 'namesake');
+      assert.equal(matchRecordedIdentity(record, 'db', []), 'own');
     });
   });

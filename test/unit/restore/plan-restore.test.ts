@@ -7,7 +7,7 @@ import type { KubernetesObject, ObjectMeta } from '../../../src/api/meta.ts';
 import { checkSpace } from '../../../src/restore/plan/check-space.ts';
 import { planRestore } from '../../../src/restore/plan/plan-restore.ts';
 import type { Item } from '../../../src/restore/sources/read-contents.ts';
-import type { Facts, RestorePlan, RestoreRequest } from '../../../src/restore/plan/restore-plan.ts';
+import type { RestorePlanFacts, RestorePlan, RestoreRequest } from '../../../src/restore/plan/restore-plan.ts';
 import {
   buildImage,
   buildInstance,
@@ -66,7 +66,7 @@ function buildFacts({
   present = [],
   base,
   ...request
-}: Case): Facts {
+}: Case): RestorePlanFacts {
   const namespace = request.to?.namespace ?? 'default';
   const objects = [web, volume, image, profile, ...backedUp];
   const items = objects

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { followChanges } from '../../../src/runtime/follow-changes.ts';
+import { createChangeWaiter } from '../../../src/runtime/create-change-waiter.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 function buildSource() {
@@ -30,10 +30,10 @@ async function isOver(wait: Promise<void>): Promise<boolean> {
   return state.isOver;
 }
 
-describe('followChanges', () => {
+describe('createChangeWaiter', () => {
   it('waits for the timeout if nothing changes', async () => {
     const clock = new FakeClock();
-    const wait = followChanges([buildSource().source], clock).wait(1_000, never);
+    const wait = createChangeWaiter([buildSource().source], clock).wait(1_000, never);
     await clock.advance(999);
     assert.equal(await isOver(wait), false);
     await clock.advance(1);
@@ -43,7 +43,7 @@ describe('followChanges', () => {
   it('ends one wait, and not the next, when any source changes', async () => {
     const first = buildSource();
     const second = buildSource();
-    const changes = followChanges([first.source, second.source], new FakeClock());
+    const changes = createChangeWaiter([first.source, second.source], new FakeClock());
     const wait = changes.wait(1_000, never);
     assert.equal(await isOver(wait), false);
     second.change();
@@ -53,7 +53,7 @@ describe('followChanges', () => {
 
   it('does not miss a change that came between two waits', async () => {
     const { source, change } = buildSource();
-    const changes = followChanges([source], new FakeClock());
+    const changes = createChangeWaiter([source], new FakeClock());
     change();
     assert.equal(await isOver(changes.wait(1_000, never)), true);
     assert.equal(await isOver(changes.wait(1_000, never)), false);
@@ -61,14 +61,14 @@ describe('followChanges', () => {
 
   it('ends a wait at the abort', async () => {
     const stop = new AbortController();
-    const wait = followChanges([], new FakeClock()).wait(1_000, stop.signal);
+    const wait = createChangeWaiter([], new FakeClock()).wait(1_000, stop.signal);
     stop.abort();
     assert.equal(await isOver(wait), true);
   });
 
   it('unsubscribes from its sources', () => {
     const { source, listeners } = buildSource();
-    followChanges([source], new FakeClock())[Symbol.dispose]();
+    createChangeWaiter([source], new FakeClock())[Symbol.dispose]();
     assert.equal(listeners.size, 0);
   });
 });

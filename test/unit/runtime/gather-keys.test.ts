@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { gatherKeys } from '../../../src/runtime/gather-keys.ts';
+import { debouncedOwnKeys } from '../../../src/runtime/debounced-own-keys.ts';
 import type { Informer, InformerChange } from '../../../src/runtime/informer.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -20,7 +20,7 @@ function start() {
   };
   const passed: string[] = [];
   const stop = new AbortController();
-  gatherKeys(informer, clock).feed({ add: (key) => passed.push(key) }, stop.signal);
+  debouncedOwnKeys(informer, clock).feed({ add: (key) => passed.push(key) }, stop.signal);
   const write = (key: string, step = 1, more = {}): void => {
     const [namespace = '', name = ''] = key.split('/');
     const before = objects.get(key);
@@ -45,7 +45,7 @@ function start() {
 const keysOf = (count: number): string[] => Array.from({ length: count }, (_, index) => `a/${index}`);
 const repeated = (count: number): string[] => Array.from({ length: count }, () => 'a/x');
 
-describe('runtime/gather-keys', () => {
+describe('runtime/debounced-own-keys', () => {
   it('passes the first creations of a burst at once, and the others in order when it ends', async () => {
     const { clock, passed, send } = start();
     await send(keysOf(100), 0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { isSameRequest } from '../../../src/runtime/commit.ts';
+import { hasSameDesiredState } from '../../../src/runtime/commit.ts';
 
 const before = {
   apiVersion: 'muster.dev/v1alpha1',
@@ -28,7 +28,7 @@ const rows: readonly { name: string; after: object; isSame: boolean }[] = [
 describe('runtime/is-same-request', () => {
   for (const { name, after, isSame } of rows) {
     it(`treats ${name} as ${isSame ? 'no change' : 'a change'}`, () => {
-      assert.equal(isSameRequest(before, after as KubernetesObject), isSame);
+      assert.equal(hasSameDesiredState(before, after as KubernetesObject), isSame);
     });
   }
 });

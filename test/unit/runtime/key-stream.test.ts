@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Informer, InformerChange } from '../../../src/runtime/informer.ts';
 import {
-  burstKeys,
+  debouncedKeys,
   mergeKeys,
   ownKeys,
   periodicKeys,
@@ -76,7 +76,7 @@ describe('runtime/key-stream', () => {
       looks.push([...waiting]);
       return waiting;
     };
-    const stream = burstKeys(informer, ({ key }) => key !== 'n/other', look, { quietMs: 50, clock });
+    const stream = debouncedKeys(informer, ({ key }) => key !== 'n/other', look, { quietMs: 50, clock });
     const { keys } = collect(stream);
     for (const name of ['a', 'b', 'c']) change(name);
     waiting.push('n/y');

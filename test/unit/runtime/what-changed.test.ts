@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { affectsDependents, isOtherSpec } from '../../../src/runtime/what-changed.ts';
+import { affectsDependents, hasSpecChanged } from '../../../src/runtime/what-changed.ts';
 
 const pool = (metadata: object = {}, status: object = {}): KubernetesObject => ({
   apiVersion: 'muster.dev/v1alpha1',
@@ -60,7 +60,7 @@ describe('runtime/what-changed', () => {
   for (const { name, want, ...versions } of cases) {
     it(`finds the objects that ${name} affects`, () => {
       const change = { key: 'fast', ...versions };
-      assert.deepEqual({ spec: isOtherSpec(change), news: affectsDependents(change) }, want);
+      assert.deepEqual({ spec: hasSpecChanged(change), news: affectsDependents(change) }, want);
     });
   }
 });

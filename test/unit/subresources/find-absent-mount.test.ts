@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { FileWork } from '../../../src/hostagent/instance/driver.ts';
+import type { FileOperation } from '../../../src/hostagent/instance/driver.ts';
 import { findAbsentMount } from '../../../src/subresources/find-absent-mount.ts';
 
 describe('subresources/find-absent-mount', () => {
   const volume = { type: 'directory', id: 'd', path: '/srv/data', base: '/pool/d', source: '.' } as const;
-  const cases: readonly (readonly [FileWork, boolean])[] = [
+  const cases: readonly (readonly [FileOperation, boolean])[] = [
     [{ action: 'get', path: '/srv/data' }, true],
     [{ action: 'get', path: '/etc/..//srv/data/x' }, true],
     [{ action: 'get', path: '/srv/database' }, false],

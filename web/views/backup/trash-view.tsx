@@ -11,7 +11,7 @@ import { systemNamespace } from '../../../src/api/names.ts';
 import { buildBackupOperation } from '../../../src/api/operation.ts';
 import type { ObjectName } from '../../../src/api/resource.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
-import { readUseMs, readManifest } from '../../../src/api/storage/trash.ts';
+import { readDiskLifetimeMs, readManifest } from '../../../src/api/storage/trash.ts';
 import { openObject } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
 import { listNames, listObjects } from '../../api/objects.ts';
@@ -111,7 +111,7 @@ export const trashView: View<TrashItem> = {
     timeColumn('Erased', 'spec.erasedAt'),
     { ...timeColumn('Expires', 'spec.expiresAt'), draw: drawExpiry },
     { key: 'size', title: 'Size', width: 6, text: ({ status }) => formatSize(status?.usedBytes) },
-    { key: 'use', title: 'In use for', width: 7, text: (item) => formatSpan(readUseMs(item)) },
+    { key: 'use', title: 'In use for', width: 7, text: (item) => formatSpan(readDiskLifetimeMs(item)) },
   ],
   actions: [
     {

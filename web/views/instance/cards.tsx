@@ -2,7 +2,7 @@ import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, members } from '../../../src/api/generated/resources.ts';
-import { describeHealed } from '../../../src/api/healing/describe-healed.ts';
+import { describeDiskAfterHealing } from '../../../src/api/healing/describe-disk-after-healing.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { formatPath, listFineChanges, type Path } from '../../model/changes.ts';
@@ -75,7 +75,7 @@ function Placement({ instance: { status = {} } }: { readonly instance: Instance 
     <Card title={member === undefined ? 'Not scheduled' : `Placement on ${member}`}>
       {healed !== undefined && healed.epoch === epoch ? (
         <p>
-          {healed.from} failed, and the instance was {describeHealed(healed)}.
+          {healed.from} failed, and the instance was {describeDiskAfterHealing(healed)}.
         </p>
       ) : (
         lastMove?.result === 'Moved' && (

@@ -4,7 +4,7 @@ import { isApiError } from '../../../src/api/api-error.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, operations } from '../../../src/api/generated/resources.ts';
-import { buildRenamed, findRenameLoss } from '../../../src/api/instance/build-renamed.ts';
+import { buildRenamedInstance, findRenameLoss } from '../../../src/api/instance/build-renamed-instance.ts';
 import { buildOperation } from '../../../src/api/operation.ts';
 import { openObject } from '../../api/address.ts';
 import { listNames } from '../../api/objects.ts';
@@ -30,7 +30,7 @@ function readSame(instance: Instance): Promise<Instance | undefined> {
 
 async function rename(former: Instance, name: string): Promise<void> {
   checkNewName(instances, former.metadata.namespace, name);
-  const renamed = await create(instances, buildRenamed(former, name), {
+  const renamed = await create(instances, buildRenamedInstance(former, name), {
     verb: 'Rename',
     subject: nameAll([former]),
   });

@@ -4,7 +4,7 @@ import { Monitor, Plus, ScrollText, SquareTerminal, Terminal, type IconNode } fr
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, members } from '../../../src/api/generated/resources.ts';
-import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import { isReachedWithinPage, navigate } from '../../api/address.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { may } from '../../api/rights.ts';
@@ -88,7 +88,7 @@ function TerminalTab({ kind, instance }: PaneTabProps) {
 }
 
 function findPool(instance: Instance): string | undefined {
-  const { devices } = expandPresent(instance, profilesInNamespaceOf(instance));
+  const { devices } = expandWithExistingProfiles(instance, profilesInNamespaceOf(instance));
   return devices.values().find(({ disk }) => disk?.path === '/')?.disk?.pool;
 }
 

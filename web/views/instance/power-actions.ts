@@ -2,7 +2,7 @@ import { CircleStop, OctagonX, Pause, Play, RotateCw } from 'lucide';
 
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, operations } from '../../../src/api/generated/resources.ts';
-import { findUnresolved } from '../../../src/api/instance/instance-progress.ts';
+import { findSpecRejection } from '../../../src/api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../../src/api/instance/run-patch.ts';
 import { toCreate, toPatch } from '../../model/writes.ts';
 import { askToWrite, commitAll } from '../../objects/commit.tsx';
@@ -21,7 +21,7 @@ export function whyNotRunning({ status }: Instance): string | undefined {
 }
 
 function whyNoRestart(instance: Instance): string | undefined {
-  const problem = findUnresolved(instance);
+  const problem = findSpecRejection(instance);
   return whyNotRunning(instance) ?? (problem && `The instance might not start again: ${problem}`);
 }
 

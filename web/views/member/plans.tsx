@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 
-import { mapBackupTimes } from '../../../src/api/cluster/backup-times.ts';
+import { lastBackupTimeByInstance } from '../../../src/api/cluster/backup-times.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type {
   MaintenanceReviewSpec,
@@ -16,7 +16,7 @@ import { describeError } from '../../api/request.ts';
 import { findObstacle } from '../../api/rights.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
-import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import { toDelete, toPatch } from '../../model/writes.ts';
 import { approve, askToWrite, commit } from '../../objects/commit.tsx';
 import { linkToList } from '../../model/links.ts';
@@ -45,7 +45,7 @@ function describeMove(key: string): string | undefined {
   const instance = getObject(instances, name, namespace);
   if (instance === undefined) return undefined;
   if (instance.status?.pid === undefined) return 'It is not running.';
-  return expandPresent(instance, profilesInNamespaceOf(instance)).migration?.stateful === true
+  return expandWithExistingProfiles(instance, profilesInNamespaceOf(instance)).migration?.stateful === true
     ? 'It keeps running if a live move is possible.'
     : 'It is stopped for the last copy, and then restarted.';
 }
@@ -83,7 +83,7 @@ function Loss({ loss }: { readonly loss: NonNullable<MaintenanceReviewStatus['lo
 function PlanTable({ entries }: { readonly entries: Entries }) {
   const points = entries.some(({ action }) => action === 'Down') ? listObjects(restorePoints) : undefined;
   const isKnown = points?.isLoaded === true && points.refusal === undefined;
-  const backups = isKnown ? mapBackupTimes(points.items, listObjects(instances).items) : undefined;
+  const backups = isKnown ? lastBackupTimeByInstance(points.items, listObjects(instances).items) : undefined;
   const describeBackup = (at: string | undefined) => (at === undefined ? 'None' : <Ago at={at} />);
   return (
     <SmallTable

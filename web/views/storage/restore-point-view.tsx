@@ -1,9 +1,9 @@
 import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import {
-  countPointItems,
-  findRelatedItem,
+  summarizeRestorePoint,
+  findItemByIdentity,
   sortNewestFirst,
-  type PointItem,
+  type RestorePointItem,
 } from '../../../src/api/cluster/restore-point.ts';
 import { humanizeBytes } from '../../../src/api/formats/quantity.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
@@ -11,7 +11,7 @@ import { operations, restorePoints } from '../../../src/api/generated/resources.
 import type { RestorePoint } from '../../../src/api/generated/restore-point.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import { identityOf } from '../../../src/api/identity.ts';
-import { buildBackupOperation, referToTarget } from '../../../src/api/operation.ts';
+import { buildBackupOperation, buildTargetReference } from '../../../src/api/operation.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
 import { openObject } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
@@ -34,7 +34,7 @@ type Target = Instance | StorageVolume;
 
 interface Choice {
   readonly point: RestorePoint;
-  readonly item: PointItem;
+  readonly item: RestorePointItem;
   /** The item's own object, under its present name. */
   readonly existing: Target | undefined;
 }
@@ -118,11 +118,11 @@ function RestoreButtons({ choice }: { readonly choice: Choice }) {
   );
 }
 
-function describeSize({ missing, sizeBytes = 0 }: PointItem): string {
+function describeSize({ missing, sizeBytes = 0 }: RestorePointItem): string {
   return missing === true ? 'Missing' : humanizeBytes(sizeBytes);
 }
 
-function describeConsistency({ missing, capture }: PointItem): string {
+function describeConsistency({ missing, capture }: RestorePointItem): string {
   return missing === true ? '' : describeCapture(capture);
 }
 
@@ -130,7 +130,7 @@ function Backups({ existing }: { readonly existing: Target }) {
   const { items, isLoaded, refusal } = listObjects(restorePoints, existing.metadata.namespace);
   if (!isLoaded) return <Loading />;
   const rows = sortNewestFirst(items).flatMap((point) => {
-    const item = findRelatedItem(point, referToTarget(existing), [existing], 'own');
+    const item = findItemByIdentity(point, buildTargetReference(existing), [existing], 'own');
     if (item === undefined) return [];
     const link = <ObjectLink to={referTo(restorePoints, point)} />;
     return [
@@ -172,7 +172,7 @@ function Contents({ point }: { readonly point: RestorePoint }) {
   const present = new Map(
     lists.flatMap(({ items }) =>
       items.flatMap((one) =>
-        [`${referToTarget(one).kind}/${one.metadata.name}`, identityOf(one.metadata)].map(
+        [`${buildTargetReference(one).kind}/${one.metadata.name}`, identityOf(one.metadata)].map(
           (key) => [key, one] as const,
         ),
       ),
@@ -208,7 +208,7 @@ export const restorePointView: View<RestorePoint> = {
   makers: [],
   columns: [
     timeColumn('Taken', 'spec.takenAt'),
-    { key: 'contents', title: 'Contents', text: ({ spec }) => countPointItems(spec) },
+    { key: 'contents', title: 'Contents', text: ({ spec }) => summarizeRestorePoint(spec) },
   ],
   drawCards: (point) => <Contents point={point} />,
 };

@@ -4,7 +4,7 @@ import { describeCapture } from '../../../src/api/capture/consistency.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { images, instances, operations, profiles, snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
-import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { chooseName, selectSnapshots, shortNameOf } from '../../../src/api/storage/snapshot-names.ts';
 import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
@@ -95,7 +95,7 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
   const user = items.find(
     (one) =>
       shouldRun(one) &&
-      [...expandPresent(one, profilesInNamespaceOf(one)).devices.values()].some(
+      [...expandWithExistingProfiles(one, profilesInNamespaceOf(one)).devices.values()].some(
         ({ disk }) => disk?.volume === of.name,
       ),
   );

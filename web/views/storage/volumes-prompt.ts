@@ -1,7 +1,7 @@
 import { listWritableVolumes } from '../../../src/api/capture/with-volumes.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
 import type { Prompt } from '../../widgets/ask.tsx';
@@ -13,7 +13,7 @@ const allDisks = 'Root disk and volumes';
 export function promptForVolumes(source: KubernetesObject, isChosen = false): readonly Prompt<'disks'>[] {
   if (source.kind !== instances.kind) return [];
   const instance = source as Instance; // checked above
-  const volumes = listWritableVolumes(expandPresent(instance, profilesInNamespaceOf(instance)).devices);
+  const volumes = listWritableVolumes(expandWithExistingProfiles(instance, profilesInNamespaceOf(instance)).devices);
   if (volumes.length === 0 && !isChosen) return [];
   return [
     {

@@ -2,7 +2,7 @@ import { isIPv4, isIPv6 } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import { CelEvaluationError } from '../cel-error.ts';
 import { CelOpaque } from '../cel-value.ts';
-import { type Overload, costing, overload, scan } from '../overload.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost } from '../overload.ts';
 
 type Parsed = ipaddr.IPv4 | ipaddr.IPv6;
 
@@ -51,9 +51,9 @@ class Cidr extends CelOpaque {
 const isRange = (address: Parsed, ...ranges: readonly string[]): boolean => ranges.includes(address.range());
 
 export const addressOverloads: readonly Overload[] = [
-  costing(scan, 'ip(string): ip', (text: string) => new IpAddress(readAddress(text))),
-  costing(scan, 'isIP(string): bool', (text: string) => parseAddress(text) !== undefined),
-  costing(scan, 'ip::isCanonical(string): bool', (text: string) => formatAddress(readAddress(text)) === text),
+  overloadWithCost(stringScanCost, 'ip(string): ip', (text: string) => new IpAddress(readAddress(text))),
+  overloadWithCost(stringScanCost, 'isIP(string): bool', (text: string) => parseAddress(text) !== undefined),
+  overloadWithCost(stringScanCost, 'ip::isCanonical(string): bool', (text: string) => formatAddress(readAddress(text)) === text),
   overload('string(ip): string', ({ text }: IpAddress) => text),
   overload('ip.family(): int', ({ address }: IpAddress) => (address.kind() === 'ipv4' ? 4n : 6n)),
   overload('ip.isUnspecified(): bool', ({ address }: IpAddress) => isRange(address, 'unspecified')),
@@ -65,15 +65,15 @@ export const addressOverloads: readonly Overload[] = [
     ({ address }: IpAddress) =>
       !isRange(address, 'broadcast', 'linkLocal', 'loopback', 'multicast', 'unspecified'),
   ),
-  costing(scan, 'cidr(string): cidr', readCidr),
-  costing(scan, 'isCIDR(string): bool', (text: string) => parseCidr(text) !== undefined),
+  overloadWithCost(stringScanCost, 'cidr(string): cidr', readCidr),
+  overloadWithCost(stringScanCost, 'isCIDR(string): bool', (text: string) => parseCidr(text) !== undefined),
   overload('string(cidr): string', ({ text }: Cidr) => text),
   overload('cidr.containsIP(ip): bool', (cidr: Cidr, { address }: IpAddress) => cidr.contains(address)),
-  costing(scan, 'cidr.containsIP(string): bool', (cidr: Cidr, text: string) =>
+  overloadWithCost(stringScanCost, 'cidr.containsIP(string): bool', (cidr: Cidr, text: string) =>
     cidr.contains(readAddress(text)),
   ),
   overload('cidr.containsCIDR(cidr): bool', containsCidr),
-  costing(scan, 'cidr.containsCIDR(string): bool', (cidr: Cidr, text: string) =>
+  overloadWithCost(stringScanCost, 'cidr.containsCIDR(string): bool', (cidr: Cidr, text: string) =>
     containsCidr(cidr, readCidr(text)),
   ),
   overload('cidr.ip(): ip', ({ address }: Cidr) => new IpAddress(address)),

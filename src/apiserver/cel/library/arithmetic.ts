@@ -1,6 +1,6 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import type { CelDuration, CelTimestamp, CelUint, CelValue } from '../cel-value.ts';
-import { type Overload, costing, overload, scan, walk } from '../overload.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost, listTraversalCost } from '../overload.ts';
 import { concatLists } from '../equality.ts';
 import { toDuration, toInt, toTimestamp, toUint } from './numbers.ts';
 
@@ -30,13 +30,13 @@ export const arithmeticOverloads: readonly Overload[] = [
   overload('_*_(double, double): double', (a: number, b: number) => a * b),
   overload('_/_(double, double): double', (a: number, b: number) => a / b),
   overload('-_(double): double', (a: number) => -a),
-  costing(scan, '_+_(string, string): string', (a: string, b: string) => a + b),
-  costing(
-    scan,
+  overloadWithCost(stringScanCost, '_+_(string, string): string', (a: string, b: string) => a + b),
+  overloadWithCost(
+    stringScanCost,
     '_+_(bytes, bytes): bytes',
     (a: Uint8Array, b: Uint8Array) => new Uint8Array(Buffer.concat([a, b])),
   ),
-  costing(walk, '_+_(list<A>, list<A>): list<A>', (a: readonly CelValue[], b: readonly CelValue[]) =>
+  overloadWithCost(listTraversalCost, '_+_(list<A>, list<A>): list<A>', (a: readonly CelValue[], b: readonly CelValue[]) =>
     concatLists(a, b),
   ),
   overload('_+_(timestamp, duration): timestamp', (a: CelTimestamp, b: CelDuration) =>

@@ -1,7 +1,7 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import { CelDuration, type CelMap, CelTimestamp, type CelValue, sizeOf } from '../cel-value.ts';
 import { compareNumbers, isEqual } from '../equality.ts';
-import { type Overload, costing, overload } from '../overload.ts';
+import { type Overload, overloadWithCost, overload } from '../overload.ts';
 
 const surrogate = /[\ud800-\udfff]/;
 /** Counting is free for short strings. A long one must be scanned, and rules may ask for its size repeatedly. */
@@ -29,11 +29,11 @@ const comparable = [
 ];
 
 export const comparisonOverloads: readonly Overload[] = [
-  costing(cheapest, '_==_(A, A): bool', (a: CelValue, b: CelValue) => isEqual(a, b)),
-  costing(cheapest, '_!=_(A, A): bool', (a: CelValue, b: CelValue) => !isEqual(a, b)),
+  overloadWithCost(cheapest, '_==_(A, A): bool', (a: CelValue, b: CelValue) => isEqual(a, b)),
+  overloadWithCost(cheapest, '_!=_(A, A): bool', (a: CelValue, b: CelValue) => !isEqual(a, b)),
   ...orders.flatMap(([sign, holds]) =>
     comparable.map(([left, right]) =>
-      costing(
+      overloadWithCost(
         left === 'string' || left === 'bytes' ? cheapest : free,
         `_${sign}_(${left}, ${right}): bool`,
         (a: CelValue, b: CelValue) => holds(compareValues(a, b)),
@@ -41,13 +41,13 @@ export const comparisonOverloads: readonly Overload[] = [
     ),
   ),
   overload('!_(bool): bool', (value: boolean) => !value),
-  costing(search, '@in(A, list<A>): bool', (item: CelValue, list: readonly CelValue[]) =>
+  overloadWithCost(search, '@in(A, list<A>): bool', (item: CelValue, list: readonly CelValue[]) =>
     list.some((other) => isEqual(item, other)),
   ),
   overload('@in(A, map<A, B>): bool', (key: CelValue, map: CelMap) => map.get(key) !== undefined),
   ...['string', 'bytes', 'list<A>', 'map<A, B>'].flatMap((type) => [
-    costing(type === 'string' ? countCost : free, `size(${type}): int`, countParts),
-    costing(type === 'string' ? countCost : free, `${type}.size(): int`, countParts),
+    overloadWithCost(type === 'string' ? countCost : free, `size(${type}): int`, countParts),
+    overloadWithCost(type === 'string' ? countCost : free, `${type}.size(): int`, countParts),
   ]),
   overload('dyn(A): dyn', (value: CelValue) => value),
 ];

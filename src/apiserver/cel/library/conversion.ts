@@ -7,7 +7,7 @@ import {
   type CelValue,
   typeOf,
 } from '../cel-value.ts';
-import { type Overload, costing, overload, scan } from '../overload.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost } from '../overload.ts';
 import { formatDuration, formatTimestamp, parseDuration, parseTimestamp } from './format-time.ts';
 import { floorDivide, toDuration, toInt, toTimestamp, toUint } from './numbers.ts';
 
@@ -18,20 +18,20 @@ export const conversionOverloads: readonly Overload[] = [
   overload('bool(bool): bool', same),
   overload('bool(string): bool', readBool),
   overload('bytes(bytes): bytes', same),
-  costing(scan, 'bytes(string): bytes', (text: string) => new TextEncoder().encode(text)),
+  overloadWithCost(stringScanCost, 'bytes(string): bytes', (text: string) => new TextEncoder().encode(text)),
   overload('double(double): double', same),
   overload('double(int): double', Number),
   overload('double(uint): double', ({ value }: CelUint) => Number(value)),
-  costing(scan, 'double(string): double', readDouble),
+  overloadWithCost(stringScanCost, 'double(string): double', readDouble),
   overload('duration(duration): duration', same),
-  costing(scan, 'duration(string): duration', (text: string) =>
+  overloadWithCost(stringScanCost, 'duration(string): duration', (text: string) =>
     toDuration(parsed(parseDuration(text), 'duration', text)),
   ),
   overload('duration(int): duration', (nanos: bigint) => toDuration(nanos)),
   overload('int(int): int', same),
   overload('int(uint): int', ({ value }: CelUint) => toInt(value)),
   overload('int(double): int', toIntInside),
-  costing(scan, 'int(string): int', (text: string) => toInt(parseInteger(text))),
+  overloadWithCost(stringScanCost, 'int(string): int', (text: string) => toInt(parseInteger(text))),
   overload('int(timestamp): int', ({ nanos }: CelTimestamp) => floorDivide(nanos, nanosPerSecond)),
   overload('int(duration): int', ({ nanos }: CelDuration) => nanos),
   overload('string(string): string', same),
@@ -39,19 +39,19 @@ export const conversionOverloads: readonly Overload[] = [
   overload('string(int): string', String),
   overload('string(uint): string', ({ value }: CelUint) => String(value)),
   overload('string(double): string', formatDouble),
-  costing(scan, 'string(bytes): string', readUtf8),
+  overloadWithCost(stringScanCost, 'string(bytes): string', readUtf8),
   overload('string(timestamp): string', ({ nanos }: CelTimestamp) => formatTimestamp(nanos)),
   overload('string(duration): string', ({ nanos }: CelDuration) => formatDuration(nanos)),
   overload('timestamp(timestamp): timestamp', same),
   overload('timestamp(int): timestamp', (seconds: bigint) => toTimestamp(seconds * nanosPerSecond)),
-  costing(scan, 'timestamp(string): timestamp', (text: string) =>
+  overloadWithCost(stringScanCost, 'timestamp(string): timestamp', (text: string) =>
     toTimestamp(parsed(parseTimestamp(text), 'timestamp', text)),
   ),
   overload('type(A): type<A>', (value: CelValue) => new CelTypeValue(typeOf(value))),
   overload('uint(uint): uint', same),
   overload('uint(int): uint', toUint),
   overload('uint(double): uint', (value: number) => toUint(truncate(value))),
-  costing(scan, 'uint(string): uint', (text: string) => toUint(parseInteger(text))),
+  overloadWithCost(stringScanCost, 'uint(string): uint', (text: string) => toUint(parseInteger(text))),
 ];
 
 function readBool(text: string): boolean {

@@ -1,5 +1,5 @@
-import { CelOpaque, CelOptional, absent } from '../cel-value.ts';
-import { type Overload, costing, overload, scan } from '../overload.ts';
+import { CelOpaque, CelOptional, emptyOptional } from '../cel-value.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost } from '../overload.ts';
 import {
   checkDnsLabel,
   checkDnsSubdomain,
@@ -65,10 +65,10 @@ export const formatOverloads: readonly Overload[] = [
   ),
   overload('format::named(string): optional<format>', (name: string) => {
     const check = formats.get(name);
-    return check === undefined ? absent : new CelOptional(new NamedFormat(name, check));
+    return check === undefined ? emptyOptional : new CelOptional(new NamedFormat(name, check));
   }),
-  costing(scan, 'format.validate(string): optional<list<string>>', ({ check }: NamedFormat, text: string) => {
+  overloadWithCost(stringScanCost, 'format.validate(string): optional<list<string>>', ({ check }: NamedFormat, text: string) => {
     const problems = check(text);
-    return problems.length === 0 ? absent : new CelOptional(problems);
+    return problems.length === 0 ? emptyOptional : new CelOptional(problems);
   }),
 ];

@@ -1,7 +1,7 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import { CelDuration, CelUint, type CelValue } from '../cel-value.ts';
 import { isEqual } from '../equality.ts';
-import { type Overload, costing, walk } from '../overload.ts';
+import { type Overload, overloadWithCost, listTraversalCost } from '../overload.ts';
 import { compareValues } from './comparison.ts';
 import { toDuration, toInt, toUint } from './numbers.ts';
 
@@ -11,26 +11,26 @@ const ordered = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp'
 
 export const listOverloads: readonly Overload[] = [
   ...ordered.flatMap((type) => [
-    costing(walk, `list<${type}>.isSorted(): bool`, isSorted),
-    costing(walk, `list<${type}>.min(): ${type}`, (list: List) => pickExtreme(list, 'min', -1)),
-    costing(walk, `list<${type}>.max(): ${type}`, (list: List) => pickExtreme(list, 'max', 1)),
+    overloadWithCost(listTraversalCost, `list<${type}>.isSorted(): bool`, isSorted),
+    overloadWithCost(listTraversalCost, `list<${type}>.min(): ${type}`, (list: List) => pickExtreme(list, 'min', -1)),
+    overloadWithCost(listTraversalCost, `list<${type}>.max(): ${type}`, (list: List) => pickExtreme(list, 'max', 1)),
   ]),
-  costing(walk, 'list<int>.sum(): int', (list: readonly bigint[]) =>
+  overloadWithCost(listTraversalCost, 'list<int>.sum(): int', (list: readonly bigint[]) =>
     list.reduce((sum, item) => toInt(sum + item), 0n),
   ),
-  costing(walk, 'list<uint>.sum(): uint', (list: readonly CelUint[]) =>
+  overloadWithCost(listTraversalCost, 'list<uint>.sum(): uint', (list: readonly CelUint[]) =>
     list.reduce((sum, item) => toUint(sum.value + item.value), new CelUint(0n)),
   ),
-  costing(walk, 'list<double>.sum(): double', (list: readonly number[]) =>
+  overloadWithCost(listTraversalCost, 'list<double>.sum(): double', (list: readonly number[]) =>
     list.reduce((sum, item) => sum + item, 0),
   ),
-  costing(walk, 'list<duration>.sum(): duration', (list: readonly CelDuration[]) =>
+  overloadWithCost(listTraversalCost, 'list<duration>.sum(): duration', (list: readonly CelDuration[]) =>
     list.reduce((sum, item) => toDuration(sum.nanos + item.nanos), new CelDuration(0n)),
   ),
-  costing(walk, 'list<A>.indexOf(A): int', (list: List, item: CelValue) =>
+  overloadWithCost(listTraversalCost, 'list<A>.indexOf(A): int', (list: List, item: CelValue) =>
     BigInt(list.findIndex((other) => isEqual(other, item))),
   ),
-  costing(walk, 'list<A>.lastIndexOf(A): int', (list: List, item: CelValue) =>
+  overloadWithCost(listTraversalCost, 'list<A>.lastIndexOf(A): int', (list: List, item: CelValue) =>
     BigInt(list.findLastIndex((other) => isEqual(other, item))),
   ),
 ];

@@ -6,16 +6,16 @@ import {
   CelTimestamp,
   CelUint,
   type CelValue,
-  absent,
+  emptyOptional,
 } from '../cel-value.ts';
 import { type Overload, overload } from '../overload.ts';
 
 export const optionalOverloads: readonly Overload[] = [
   overload('optional::of(A): optional<A>', (value: CelValue) => new CelOptional(value)),
   overload('optional::ofNonZeroValue(A): optional<A>', (value: CelValue) =>
-    isZero(value) ? absent : new CelOptional(value),
+    isZero(value) ? emptyOptional : new CelOptional(value),
   ),
-  overload('optional::none(): optional<A>', () => absent),
+  overload('optional::none(): optional<A>', () => emptyOptional),
   overload('optional<A>.hasValue(): bool', ({ value }: CelOptional) => value !== undefined),
   overload('optional<A>.value(): A', ({ value }: CelOptional) => {
     if (value === undefined) throw new CelEvaluationError('optional.none() dereference');

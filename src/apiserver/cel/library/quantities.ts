@@ -1,6 +1,6 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import { CelOpaque } from '../cel-value.ts';
-import { type Overload, costing, overload, scan } from '../overload.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost } from '../overload.ts';
 import { nanosPerUnit as scale, parseQuantity } from '../../../api/formats/parse-quantity.ts';
 
 class Quantity extends CelOpaque {
@@ -18,8 +18,8 @@ class Quantity extends CelOpaque {
 }
 
 export const quantityOverloads: readonly Overload[] = [
-  costing(scan, 'quantity(string): quantity', readQuantity),
-  costing(scan, 'isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined),
+  overloadWithCost(stringScanCost, 'quantity(string): quantity', readQuantity),
+  overloadWithCost(stringScanCost, 'isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined),
   overload('quantity.sign(): int', ({ nanos }: Quantity) => BigInt(Number(nanos > 0n) - Number(nanos < 0n))),
   overload('quantity.isInteger(): bool', ({ nanos }: Quantity) => isInteger(nanos)),
   overload('quantity.asInteger(): int', ({ nanos }: Quantity) => {

@@ -1,6 +1,6 @@
 import { RE2JS } from 're2js';
 import { CelEvaluationError } from '../cel-error.ts';
-import { type Overload, costing } from '../overload.ts';
+import { type Overload, overloadWithCost } from '../overload.ts';
 
 /** Returns the cost of a match, for which the text is scanned once for every state of the pattern. */
 const matchCost = ([text = 0, pattern = 0]: readonly number[]): number =>
@@ -9,17 +9,17 @@ const options = { cost: matchCost };
 const firstOnly = { cost: matchCost, size: ([text = 0]: readonly number[]): number => text };
 
 export const regexOverloads: readonly Overload[] = [
-  costing(options, 'matches(string, string): bool', isMatch),
-  costing(options, 'string.matches(string): bool', isMatch),
-  costing(
+  overloadWithCost(options, 'matches(string, string): bool', isMatch),
+  overloadWithCost(options, 'string.matches(string): bool', isMatch),
+  overloadWithCost(
     firstOnly,
     'string.find(string): string',
     (text: string, pattern: string) => findAll(text, pattern, 1)[0] ?? '',
   ),
-  costing(firstOnly, 'string.findAll(string): list<string>', (text: string, pattern: string) =>
+  overloadWithCost(firstOnly, 'string.findAll(string): list<string>', (text: string, pattern: string) =>
     findAll(text, pattern),
   ),
-  costing(
+  overloadWithCost(
     firstOnly,
     'string.findAll(string, int): list<string>',
     (text: string, pattern: string, limit: bigint) =>

@@ -1,6 +1,6 @@
 import type { CelValue } from '../cel-value.ts';
 import { isEqual } from '../equality.ts';
-import { type Overload, costing } from '../overload.ts';
+import { type Overload, overloadWithCost } from '../overload.ts';
 
 type List = readonly CelValue[];
 
@@ -8,13 +8,13 @@ const product = { cost: ([left = 0, right = 0]: readonly number[]): number => le
 const bothWays = { cost: (sizes: readonly number[]): number => 2 * product.cost(sizes) };
 
 export const setOverloads: readonly Overload[] = [
-  costing(product, 'sets::contains(list<A>, list<A>): bool', contains),
-  costing(
+  overloadWithCost(product, 'sets::contains(list<A>, list<A>): bool', contains),
+  overloadWithCost(
     bothWays,
     'sets::equivalent(list<A>, list<A>): bool',
     (a: List, b: List) => contains(a, b) && contains(b, a),
   ),
-  costing(product, 'sets::intersects(list<A>, list<A>): bool', (a: List, b: List) =>
+  overloadWithCost(product, 'sets::intersects(list<A>, list<A>): bool', (a: List, b: List) =>
     a.some((item) => b.some((other) => isEqual(item, other))),
   ),
 ];

@@ -1,59 +1,59 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import type { CelValue } from '../cel-value.ts';
-import { type Overload, costing, scan, sumOf } from '../overload.ts';
+import { type Overload, overloadWithCost, stringScanCost, sumOf } from '../overload.ts';
 import { formatText } from './format-text.ts';
 
-const firstSize = { ...scan, size: ([size = 0]: readonly number[]): number => size };
+const firstSize = { ...stringScanCost, size: ([size = 0]: readonly number[]): number => size };
 /** The cost of a substring search: the second string may be compared at every position of the first. */
 const search = {
   cost: ([text = 0, part = 0]: readonly number[]): number =>
     Math.ceil(text * 0.1) * Math.max(1, Math.ceil(part * 0.1)),
   size: firstSize.size,
 };
-const replaced = { ...scan, size: ([text = 0, , by = 0]: readonly number[]) => text * Math.max(1, by) };
+const replaced = { ...stringScanCost, size: ([text = 0, , by = 0]: readonly number[]) => text * Math.max(1, by) };
 const joined = {
-  ...scan,
+  ...stringScanCost,
   size: ([count = 0, separator = 0]: readonly number[]) => count * (separator + 100),
 };
-const formatted = { ...scan, size: (sizes: readonly number[]) => sumOf(sizes) * 10 };
+const formatted = { ...stringScanCost, size: (sizes: readonly number[]) => sumOf(sizes) * 10 };
 
 export const stringOverloads: readonly Overload[] = [
-  costing(search, 'string.contains(string): bool', (text: string, part: string) => text.includes(part)),
-  costing(scan, 'string.startsWith(string): bool', (text: string, part: string) => text.startsWith(part)),
-  costing(scan, 'string.endsWith(string): bool', (text: string, part: string) => text.endsWith(part)),
-  costing(firstSize, 'string.charAt(int): string', charAt),
-  costing(search, 'string.indexOf(string): int', (text: string, part: string) => indexOf(text, part, 0n)),
-  costing(search, 'string.indexOf(string, int): int', indexOf),
-  costing(search, 'string.lastIndexOf(string): int', (text: string, part: string) => lastIndexOf(text, part)),
-  costing(search, 'string.lastIndexOf(string, int): int', lastIndexOf),
-  costing(firstSize, 'string.lowerAscii(): string', (text: string) =>
+  overloadWithCost(search, 'string.contains(string): bool', (text: string, part: string) => text.includes(part)),
+  overloadWithCost(stringScanCost, 'string.startsWith(string): bool', (text: string, part: string) => text.startsWith(part)),
+  overloadWithCost(stringScanCost, 'string.endsWith(string): bool', (text: string, part: string) => text.endsWith(part)),
+  overloadWithCost(firstSize, 'string.charAt(int): string', charAt),
+  overloadWithCost(search, 'string.indexOf(string): int', (text: string, part: string) => indexOf(text, part, 0n)),
+  overloadWithCost(search, 'string.indexOf(string, int): int', indexOf),
+  overloadWithCost(search, 'string.lastIndexOf(string): int', (text: string, part: string) => lastIndexOf(text, part)),
+  overloadWithCost(search, 'string.lastIndexOf(string, int): int', lastIndexOf),
+  overloadWithCost(firstSize, 'string.lowerAscii(): string', (text: string) =>
     text.replaceAll(/[A-Z]/gu, (letter) => letter.toLowerCase()),
   ),
-  costing(firstSize, 'string.upperAscii(): string', (text: string) =>
+  overloadWithCost(firstSize, 'string.upperAscii(): string', (text: string) =>
     text.replaceAll(/[a-z]/gu, (letter) => letter.toUpperCase()),
   ),
-  costing(firstSize, 'string.trim(): string', (text: string) => text.replaceAll(blanks, '')),
-  costing(firstSize, 'string.reverse(): string', (text: string) => Array.from(text).toReversed().join('')),
-  costing(replaced, 'string.replace(string, string): string', (text: string, part: string, by: string) =>
+  overloadWithCost(firstSize, 'string.trim(): string', (text: string) => text.replaceAll(blanks, '')),
+  overloadWithCost(firstSize, 'string.reverse(): string', (text: string) => Array.from(text).toReversed().join('')),
+  overloadWithCost(replaced, 'string.replace(string, string): string', (text: string, part: string, by: string) =>
     replace(text, part, by),
   ),
-  costing(replaced, 'string.replace(string, string, int): string', replace),
-  costing(firstSize, 'string.split(string): list<string>', (text: string, separator: string) =>
+  overloadWithCost(replaced, 'string.replace(string, string, int): string', replace),
+  overloadWithCost(firstSize, 'string.split(string): list<string>', (text: string, separator: string) =>
     split(text, separator),
   ),
-  costing(firstSize, 'string.split(string, int): list<string>', split),
-  costing(firstSize, 'string.substring(int): string', (text: string, start: bigint) =>
+  overloadWithCost(firstSize, 'string.split(string, int): list<string>', split),
+  overloadWithCost(firstSize, 'string.substring(int): string', (text: string, start: bigint) =>
     substring(text, start),
   ),
-  costing(firstSize, 'string.substring(int, int): string', substring),
-  costing(scan, 'list<string>.join(): string', (parts: readonly string[]) => parts.join('')),
-  costing(joined, 'list<string>.join(string): string', (parts: readonly string[], separator: string) =>
+  overloadWithCost(firstSize, 'string.substring(int, int): string', substring),
+  overloadWithCost(stringScanCost, 'list<string>.join(): string', (parts: readonly string[]) => parts.join('')),
+  overloadWithCost(joined, 'list<string>.join(string): string', (parts: readonly string[], separator: string) =>
     parts.join(separator),
   ),
-  costing(formatted, 'string.format(list<dyn>): string', (pattern: string, values: readonly CelValue[]) =>
+  overloadWithCost(formatted, 'string.format(list<dyn>): string', (pattern: string, values: readonly CelValue[]) =>
     formatText(pattern, values),
   ),
-  costing(firstSize, 'strings::quote(string): string', quote),
+  overloadWithCost(firstSize, 'strings::quote(string): string', quote),
 ];
 
 /** Unicode white space. JavaScript's \s would also match the byte order mark. */

@@ -1,6 +1,6 @@
 import { CelEvaluationError } from '../cel-error.ts';
-import { CelEntries, CelOpaque } from '../cel-value.ts';
-import { type Overload, costing, overload, scan } from '../overload.ts';
+import { CelConstructedMap, CelOpaque } from '../cel-value.ts';
+import { type Overload, overloadWithCost, overload, stringScanCost } from '../overload.ts';
 
 class CelUrl extends CelOpaque {
   readonly typeName = 'url';
@@ -28,8 +28,8 @@ class CelUrl extends CelOpaque {
 }
 
 export const urlOverloads: readonly Overload[] = [
-  costing(scan, 'url(string): url', readUrl),
-  costing(scan, 'isURL(string): bool', (text: string) => parseUrl(text) !== undefined),
+  overloadWithCost(stringScanCost, 'url(string): url', readUrl),
+  overloadWithCost(stringScanCost, 'isURL(string): bool', (text: string) => parseUrl(text) !== undefined),
   overload('url.getScheme(): string', (url: CelUrl) =>
     url.ofHost(({ protocol }) => protocol.replace(/:$/u, '')),
   ),
@@ -58,7 +58,7 @@ function parseUrl(text: string): CelUrl | undefined {
   return url === null ? undefined : new CelUrl(url, false);
 }
 
-function queryOf(url: URL): CelEntries {
+function queryOf(url: URL): CelConstructedMap {
   const names = [...new Set(url.searchParams.keys())];
-  return new CelEntries(names.map((name) => [name, url.searchParams.getAll(name)] as const));
+  return new CelConstructedMap(names.map((name) => [name, url.searchParams.getAll(name)] as const));
 }

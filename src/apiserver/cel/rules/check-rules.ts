@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../../api/api-error.ts';
-import { type PlacedSchema, branchesOf, childSchema, childrenOf } from '../../schema/child-schema.ts';
+import { type SchemaWithPath, branchesOf, childSchema, childrenOf } from '../../schema/child-schema.ts';
 import { fieldCause } from '../../schema/field-cause.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { CelCompileError } from '../cel-error.ts';
@@ -37,7 +37,7 @@ interface Total {
   cost: number;
 }
 
-interface Node extends PlacedSchema {
+interface Node extends SchemaWithPath {
   readonly isRoot: boolean;
   /** The maximum number of values that one object can have at this node. */
   readonly count: number;
@@ -62,7 +62,7 @@ function* visit(node: Node, total: Total): Generator<StatusCause> {
 }
 
 /** Branches such as `anyOf` only restrict values, and may not have rules. */
-function* checkBranches({ schema, path }: PlacedSchema): Generator<StatusCause> {
+function* checkBranches({ schema, path }: SchemaWithPath): Generator<StatusCause> {
   for (const branch of branchesOf(schema, path)) {
     if (rulesOfSchema(branch.schema).length > 0) {
       const field = `${branch.path}.x-kubernetes-validations`;

@@ -5,7 +5,7 @@ import { childPath, indexPath } from '../../schema/field-path.ts';
 import { isJsonObject, ownProperty, listEntries } from '../../../base/json-object.ts';
 import { CelBudget } from '../cel-budget.ts';
 import { CelBudgetError, CelEvaluationError } from '../cel-error.ts';
-import { CelOptional, type CelValue, absent } from '../cel-value.ts';
+import { CelOptional, type CelValue, emptyOptional } from '../cel-value.ts';
 import type { CompiledRule } from './compile-rule.ts';
 import { indexOldItems } from './correlate.ts';
 import type { RuleNode } from './rule-tree.ts';
@@ -83,7 +83,7 @@ function valuesFor(
 ): ReadonlyMap<string, CelValue> | undefined {
   if (!isTransition) return new Map([['self', self]]);
   if (definition.optionalOldSelf === true) {
-    const old = oldSelf === undefined ? absent : new CelOptional(oldSelf);
+    const old = oldSelf === undefined ? emptyOptional : new CelOptional(oldSelf);
     return new Map([
       ['self', self],
       ['oldSelf', old],

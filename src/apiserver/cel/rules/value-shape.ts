@@ -5,7 +5,7 @@ import { type CelType, celTypes } from '../cel-type.ts';
 import { CelDuration, CelMap, CelTimestamp, type CelValue } from '../cel-value.ts';
 import { parseDuration, parseTimestamp } from '../library/format-time.ts';
 import { markUnordered } from '../equality.ts';
-import { reserved } from '../parse-expression.ts';
+import { reservedWords } from '../parse-expression.ts';
 import { maxSizeOf } from './size-limits.ts';
 
 /** The CEL type of a schema's values, and their conversion from JSON. */
@@ -241,7 +241,7 @@ const replacements: Readonly<Record<string, string>> = {
 
 /** Returns a property's name as rules write it, or undefined if it cannot be escaped. */
 function escapeName(name: string): string | undefined {
-  if (reserved.has(name)) return `__${name}__`;
+  if (reservedWords.has(name)) return `__${name}__`;
   if (!accessible.test(name)) return undefined;
   return name.replaceAll(/__|[./-]/gu, (part) => replacements[part] ?? part);
 }

@@ -65,7 +65,7 @@ const streamStart = Buffer.from([0x78, 0x01]);
 /** An empty header list in a stored block, followed by an empty block that makes the reader flush. */
 const noHeaders = Buffer.from([0, 4, 0, 0xfb, 0xff, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff]);
 
-export function buildAcceptance(streamId: number, { isFirst }: { readonly isFirst: boolean }): Buffer {
+export function buildSynReplyFrame(streamId: number, { isFirst }: { readonly isFirst: boolean }): Buffer {
   const headers = isFirst ? [streamStart, noHeaders] : [noHeaders];
   return buildControl(controlTypes.acceptStream, streamId, ...headers);
 }

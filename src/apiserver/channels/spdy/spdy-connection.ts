@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { untilWritten } from '../../../base/until-written.ts';
 import { startKeepalive } from '../keepalive.ts';
 import {
-  buildAcceptance,
+  buildSynReplyFrame,
   buildControl,
   buildData,
   controlTypes,
@@ -146,7 +146,7 @@ export class SpdyConnection {
     });
     stream.on('error', () => undefined); // the stream's reader sees the close event instead
     this.#streams.set(id, stream);
-    await this.#send(buildAcceptance(id, { isFirst: !this.#hasAccepted }));
+    await this.#send(buildSynReplyFrame(id, { isFirst: !this.#hasAccepted }));
     this.#hasAccepted = true;
     this.#onStream(stream);
     if (isLast) stream.deliverEnd();

@@ -19,7 +19,7 @@ export class ChildSets {
   }
 }
 
-export function asMember(set: FieldSet): FieldSet {
+export function withRootPathIncluded(set: FieldSet): FieldSet {
   if (set.isMember) return set;
   return set.children.size === 0 ? leafSet : { isMember: true, children: set.children };
 }

@@ -1,12 +1,12 @@
 import { isJsonObject } from '../../../base/json-object.ts';
-import { asMember, ChildSets } from '../sets/child-sets.ts';
+import { withRootPathIncluded, ChildSets } from '../sets/child-sets.ts';
 import { type FieldSet, leafSet } from '../sets/field-set.ts';
 import { fieldElement } from '../sets/path-element.ts';
 import {
   entriesOf,
   type FieldType,
   isBlank,
-  isNamedKey,
+  isDeclaredKey,
   type MapType,
   typeOfStoredKey,
   typeOfValue,
@@ -35,8 +35,8 @@ function claimKeys(value: unknown, type: MapType): FieldSet {
   for (const [key, member] of entriesOf(value)) {
     const below = fieldSetOf(member, typeOfStoredKey(type, key));
     const isEmpty = member === null || (isJsonObject(member) && isBlank(member));
-    const isChosen = isEmpty || !isNamedKey(type, key);
-    claimed.add(fieldElement(key), isChosen ? asMember(below) : below);
+    const isChosen = isEmpty || !isDeclaredKey(type, key);
+    claimed.add(fieldElement(key), isChosen ? withRootPathIncluded(below) : below);
   }
   return claimed.build(false);
 }
@@ -44,7 +44,7 @@ function claimKeys(value: unknown, type: MapType): FieldSet {
 function claimItems(list: unknown, type: ListType): FieldSet {
   const claimed = new ChildSets();
   for (const { element, value } of identifyItems(list, type)) {
-    claimed.add(element, asMember(fieldSetOf(value, typeOfItem(type))));
+    claimed.add(element, withRootPathIncluded(fieldSetOf(value, typeOfItem(type))));
   }
   return claimed.build(false);
 }

@@ -1,5 +1,5 @@
 import { memoize } from '../../../base/memoize.ts';
-import { childSchema, keepsUnknown } from '../../schema/child-schema.ts';
+import { childSchema, preservesUnknownFields } from '../../schema/child-schema.ts';
 import { isJsonObject, type JsonObject, listEntries } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { withResourceFields } from '../../schema/whole-schema.ts';
@@ -63,7 +63,7 @@ function buildMapType(schema: OpenApiSchema): FieldType {
     return { kind: 'map', schema, rest: typeOf(additionalProperties) };
   }
   const isFreeForm = properties === undefined || Object.keys(properties).length === 0;
-  return { kind: 'map', schema, rest: isFreeForm || keepsUnknown(schema) ? deduced : undefined };
+  return { kind: 'map', schema, rest: isFreeForm || preservesUnknownFields(schema) ? deduced : undefined };
 }
 
 function buildListType(schema: OpenApiSchema): FieldType {
@@ -78,7 +78,7 @@ function buildListType(schema: OpenApiSchema): FieldType {
 }
 
 /** Whether the schema declares the key, so that it belongs to the type and not to the manager that first wrote it. */
-export function isNamedKey({ schema: { properties } }: MapType, key: string): boolean {
+export function isDeclaredKey({ schema: { properties } }: MapType, key: string): boolean {
   return properties !== undefined && Object.hasOwn(properties, key);
 }
 
@@ -96,13 +96,13 @@ export function typeOfStoredKey(type: MapType, key: string): FieldType {
 }
 
 /** Returns the type of the child that a path element selects, and whether the schema declares that child. */
-export function stepInto(
+export function resolveChildType(
   type: FieldType,
   element: PathElement,
 ): { readonly type: FieldType; readonly isNamed: boolean } {
   const name = element.startsWith('f:') ? element.slice(2) : undefined;
   if (name !== undefined && type.kind === 'map') {
-    return { type: typeOfStoredKey(type, name), isNamed: isNamedKey(type, name) };
+    return { type: typeOfStoredKey(type, name), isNamed: isDeclaredKey(type, name) };
   }
   if (name === undefined && type.kind === 'keyed-list') return { type: type.item, isNamed: false };
   return { type: deduced, isNamed: false };

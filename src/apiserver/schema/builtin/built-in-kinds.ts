@@ -1,5 +1,5 @@
 import type { ServedKind } from '../served-kind.ts';
-import { absentKinds } from './absent-kinds.ts';
+import { alwaysEmptyKinds } from './always-empty-kinds.ts';
 import { configMapKind } from './config-map.ts';
 import { customResourceDefinitionKind } from './custom-resource-definition.ts';
 import { eventKind, newEventKind } from './event.ts';
@@ -31,5 +31,5 @@ export const builtInKinds: readonly ServedKind[] = [
   secretKind,
   serviceAccountKind,
   ...rbacKinds,
-  ...absentKinds,
+  ...alwaysEmptyKinds,
 ];

@@ -2,7 +2,7 @@ import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
 import { type JsonObject, asObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
-import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
+import { checkDataKeys, checkImmutableData } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';
 
 export const configMapKind = builtInKind({
@@ -19,7 +19,7 @@ export const configMapKind = builtInKind({
   *validateMore(object, stored) {
     yield* checkDataKeys(object, ['data', 'binaryData']);
     yield* findKeysInBoth(object);
-    yield* checkUnchanged(object, stored, ['data', 'binaryData']);
+    yield* checkImmutableData(object, stored, ['data', 'binaryData']);
   },
 });
 

@@ -4,9 +4,9 @@ import type { OpenApiSchema } from '../open-api-schema.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkEvent } from './check-event.ts';
 import { withMicroTimes, withMicroTimesIn } from './micro-time.ts';
-import { asOne, field, resourceSchema } from './schema-parts.ts';
+import { asAtomic, field, resourceSchema } from './schema-parts.ts';
 
-const objectReference = asOne(
+const objectReference = asAtomic(
   field.object('A reference to an object.', {
     apiVersion: field.text('Group and version of the object.'),
     kind: field.text('Kind of the object.'),

@@ -24,7 +24,7 @@ export function* checkDataKeys(object: JsonObject, fields: readonly string[]): G
 }
 
 /** Once `immutable` is set, neither it nor the data can change. */
-export function* checkUnchanged(
+export function* checkImmutableData(
   object: JsonObject,
   stored: JsonObject | undefined,
   fields: readonly string[],

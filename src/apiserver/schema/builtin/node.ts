@@ -2,7 +2,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { Member, MemberStatus } from '../../../api/generated/member.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { isCordoned } from '../../../api/placement/evacuation.ts';
-import { type JsonObject, knownOf } from '../../../base/json-object.ts';
+import { type JsonObject, omitUndefined } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';
 import { viewMetadata } from './view-metadata.ts';
@@ -98,7 +98,7 @@ function showNode(member: Member): JsonObject {
 }
 
 function describeCapacity({ cpus, memoryBytes }: NonNullable<MemberStatus['capacity']> = {}): JsonObject {
-  return knownOf({
+  return omitUndefined({
     cpu: cpus?.toString(),
     memory: memoryBytes === undefined ? undefined : `${Math.floor(memoryBytes / 1024)}Ki`,
   });
@@ -109,5 +109,5 @@ const architectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 function describeReady({ state, message = '', since }: MemberStatus): JsonObject {
   const status =
     state === undefined || state === 'Offline' ? 'Unknown' : state === 'Blocked' ? 'False' : 'True';
-  return knownOf({ type: 'Ready', status, reason: state ?? 'Unknown', message, lastTransitionTime: since });
+  return omitUndefined({ type: 'Ready', status, reason: state ?? 'Unknown', message, lastTransitionTime: since });
 }

@@ -1,7 +1,7 @@
 import type { OpenApiSchema } from '../open-api-schema.ts';
-import { asOne, field } from './schema-parts.ts';
+import { asAtomic, field } from './schema-parts.ts';
 
-const ownerReference = asOne(
+const ownerReference = asAtomic(
   field.object('A reference to an owner. The object is garbage collected with its owners.', {
     'apiVersion!': field.text('Group and version of the owner.'),
     'kind!': field.text('Kind of the owner.'),

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto';
 import { wantsRunning } from '../../../api/defaults.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { isParked } from '../../../api/placement/evacuation.ts';
+import { isStoppedByEvacuation } from '../../../api/placement/evacuation.ts';
 import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
 import { musterGroup } from '../../../api/meta.ts';
-import { type JsonObject, knownOf } from '../../../base/json-object.ts';
+import { type JsonObject, omitUndefined } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';
 import { viewMetadata } from './view-metadata.ts';
@@ -71,13 +71,13 @@ function showPod(instance: Instance): JsonObject {
   const container = { name: 'instance', image: spec.image ?? '' };
   // A Pod never changes its node, and `kubectl drain` waits for it to be replaced. So the Pod's uid changes when the instance
   // moves, or is kept stopped by an evacuation.
-  const isOff = isParked(instance);
+  const isOff = isStoppedByEvacuation(instance);
   const incarnation = 2 * Math.max(0, (status.epoch ?? 0) - 1) + Number(isOff);
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: viewMetadata(instance, {}, incarnation),
-    spec: knownOf({
+    spec: omitUndefined({
       containers: [{ ...container, stdin: true, tty: true }],
       hostname: metadata.name,
       restartPolicy: 'Always',
@@ -94,7 +94,7 @@ function showStatus({ metadata, spec, status = {} }: Instance, container: JsonOb
   const known = findCondition(status, 'Ready');
   const isReady = phase === 'Running' && known?.status === 'True';
   const [podIP] = addresses.map(({ address }) => address);
-  return knownOf({
+  return omitUndefined({
     phase,
     podIP,
     reason: state === phase ? undefined : state,
@@ -103,7 +103,7 @@ function showStatus({ metadata, spec, status = {} }: Instance, container: JsonOb
     podIPs: addresses.map(({ address }) => ({ ip: address })),
     conditions: known === undefined ? [] : [{ ...known, status: isReady ? 'True' : 'False' }],
     containerStatuses: [
-      knownOf({
+      omitUndefined({
         ...container,
         imageID: imageDigest,
         containerID,
@@ -150,6 +150,6 @@ function describeState(
 ): JsonObject {
   if (phase === 'Running') return { running: startedAt === undefined ? {} : { startedAt } };
   return phase === 'Succeeded'
-    ? { terminated: knownOf({ exitCode: 0, reason: state, containerID }) }
+    ? { terminated: omitUndefined({ exitCode: 0, reason: state, containerID }) }
     : { waiting: { reason: state } };
 }

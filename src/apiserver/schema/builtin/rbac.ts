@@ -4,7 +4,7 @@ import { fieldCause } from '../field-cause.ts';
 import { type JsonObject, asObject, asText, isJsonObject } from '../../../base/json-object.ts';
 import type { ServedKind } from '../served-kind.ts';
 import { builtInKind } from './built-in-kind.ts';
-import { asOne, field, labelSelectorSchema, resourceSchema } from './schema-parts.ts';
+import { asAtomic, field, labelSelectorSchema, resourceSchema } from './schema-parts.ts';
 
 const group = 'rbac.authorization.k8s.io';
 
@@ -28,7 +28,7 @@ const subjects = field.list(
     namespace: field.text('Namespace of the service account.'),
   }),
 );
-const roleRef = asOne(
+const roleRef = asAtomic(
   field.object('The role to grant; it cannot be changed.', {
     apiGroup: field.text('Always rbac.authorization.k8s.io.'),
     'kind!': field.text('Role or ClusterRole.'),

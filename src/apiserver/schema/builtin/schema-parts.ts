@@ -66,11 +66,11 @@ export function resourceSchema(description: string, fields: Fields): OpenApiSche
 }
 
 /** Marks an object as atomic, because merging parts of two values would change its meaning. */
-export function asOne(schema: OpenApiSchema): OpenApiSchema {
+export function asAtomic(schema: OpenApiSchema): OpenApiSchema {
   return { ...schema, 'x-kubernetes-map-type': 'atomic' };
 }
 
-export const labelSelectorSchema = asOne(
+export const labelSelectorSchema = asAtomic(
   field.object(
     'Selects objects by their labels; all requirements must match, and an empty selector matches everything.',
     {

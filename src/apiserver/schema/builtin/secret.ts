@@ -2,7 +2,7 @@ import type { ObjectMeta } from '../../../api/meta.ts';
 import { fieldCause } from '../field-cause.ts';
 import { type JsonObject, asObject, isJsonObject, listEntries } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
-import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
+import { checkDataKeys, checkImmutableData } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';
 
 /** A Secret of this type requests a token for the ServiceAccount that its annotation names. */
@@ -28,7 +28,7 @@ export const secretKind = builtInKind({
     if (stored !== undefined && stored['type'] !== type) {
       yield fieldCause.invalid('type', type, 'field is immutable');
     }
-    yield* checkUnchanged(object, stored, ['data']);
+    yield* checkImmutableData(object, stored, ['data']);
     for (const key of requiredKeys.get(type) ?? []) {
       if (!Object.hasOwn(asObject(data), key)) yield fieldCause.required(`data[${key}]`);
     }

@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../../../api/meta.ts';
-import { type JsonObject, knownOf } from '../../../base/json-object.ts';
+import { type JsonObject, omitUndefined } from '../../../base/json-object.ts';
 
 /** Annotations by which deployment tools recognize their objects. On a view, they would make a tool adopt or prune it. */
 const toolAnnotation =
@@ -14,7 +14,7 @@ export function viewMetadata(
   const { name, namespace, uid = '', resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
   const all = { ...metadata.labels, ...labels };
   const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !toolAnnotation.test(key));
-  return knownOf({
+  return omitUndefined({
     name,
     uid: viewUid(uid, incarnation),
     namespace,

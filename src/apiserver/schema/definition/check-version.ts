@@ -23,7 +23,7 @@ const ownSchemas = new Set<string>();
  * Skips validation for this release's own schemas, which its tests check. Validating them would take a sixth of a new
  * cluster's start.
  */
-export function trustSchemas(versions: readonly CustomResourceDefinitionVersion[]): void {
+export function skipValidationOfSchemas(versions: readonly CustomResourceDefinitionVersion[]): void {
   for (const { schema } of versions) ownSchemas.add(sha256Hex(encodeJson(schema?.openAPIV3Schema ?? {})));
 }
 

@@ -1,11 +1,11 @@
-import { findStored, placeOf } from '../object-place.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
-import { type ReadDeps, parseResourceVersion, reachRevision } from './read-revision.ts';
+import { requireStoredObject, namespacedNameOf } from '../object-place.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
+import { type ReadDeps, parseResourceVersion, waitForCacheRevision } from './read-revision.ts';
 
-export async function getObject(deps: ReadDeps, context: ResourceContext): Promise<ObjectAnswer> {
+export async function getObject(deps: ReadDeps, context: ResourceContext): Promise<ObjectResult> {
   const { exchange, kind } = context;
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const wanted = parseResourceVersion(exchange.url.searchParams.get('resourceVersion'), 'GetOptions');
-  await reachRevision(deps, wanted, exchange.signal);
-  return { kind: 'object', code: 200, object: findStored(deps, kind, place).stored };
+  await waitForCacheRevision(deps, wanted, exchange.signal);
+  return { kind: 'object', code: 200, object: requireStoredObject(deps, kind, place).stored };
 }

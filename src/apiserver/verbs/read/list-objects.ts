@@ -2,23 +2,23 @@ import { ApiError, apiError } from '../../../api/api-error.ts';
 import { isConsensusError } from '../../../consensus/consensus-error.ts';
 import type { RangeResult, StoredEntry } from '../../../consensus/store/store.ts';
 import { storageKey } from '../../registry/storage-key.ts';
-import type { ListAnswer, ResourceContext } from '../resource-context.ts';
+import type { ListResult, ResourceContext } from '../resource-context.ts';
 import { type ContinueToken, formatContinueToken } from './continue-token.ts';
-import { decoderFor } from './join-list.ts';
+import { decoderFor } from './encode-list-from-stored-bytes.ts';
 import { type ListOptions, parseListOptions } from './list-options.ts';
-import { type ReadDeps, reachRevision } from './read-revision.ts';
+import { type ReadDeps, waitForCacheRevision } from './read-revision.ts';
 import { type Selection, parseSelection } from './selection.ts';
 
 /** kubectl's page size, and the factor by which later pages of a table are larger. */
 const longPage = { from: 500, factor: 4 };
 
-export async function listObjects(deps: ReadDeps, context: ResourceContext): Promise<ListAnswer> {
+export async function listObjects(deps: ReadDeps, context: ResourceContext): Promise<ListResult> {
   const { exchange, kind } = context;
   const options = withPageSize(parseListOptions(exchange.url.searchParams), context);
   const selection = parseSelection(exchange.url.searchParams, kind);
   // A continued list waits only for its token's revision, which a lagging member may not have reached.
   const wanted = options.token === undefined ? options.revision : snapshotOf(options.token);
-  await reachRevision(deps, wanted, exchange.signal);
+  await waitForCacheRevision(deps, wanted, exchange.signal);
   const prefix = collectionPrefix(context);
   // Without a selector, the limit applies directly. With one, the number of entries to read is unknown.
   const limit = selection.isEverything ? options.limit : undefined;
@@ -88,7 +88,7 @@ interface Page {
   readonly range: RangeResult;
 }
 
-function collectPage({ context, options, selection, prefix, range }: Page): ListAnswer {
+function collectPage({ context, options, selection, prefix, range }: Page): ListResult {
   const { codec } = context.kind;
   const { entries, remaining, revision } = range;
   if (selection.isEverything) {
@@ -108,12 +108,12 @@ function collectPage({ context, options, selection, prefix, range }: Page): List
   return page(matching, revision);
 
   /** With a selector, the number of remaining matches is unknown. */
-  function rest(last: StoredEntry, count?: number): Pick<ListAnswer, 'continue' | 'remainingItemCount'> {
+  function rest(last: StoredEntry, count?: number): Pick<ListResult, 'continue' | 'remainingItemCount'> {
     const token = formatContinueToken({ revision, after: last.key.slice(prefix.length) });
     return { continue: token, ...(count === undefined ? {} : { remainingItemCount: count }) };
   }
 }
 
-function page(entries: readonly StoredEntry[], revision: number): ListAnswer {
+function page(entries: readonly StoredEntry[], revision: number): ListResult {
   return { kind: 'list', code: 200, entries, revision };
 }

@@ -23,7 +23,7 @@ export function parseResourceVersion(text: string | null, optionsKind = 'ListOpt
 /**
  * Waits until this member's cache is fresh enough: fully current if `wanted` is undefined, otherwise at least at `wanted`.
  */
-export async function reachRevision(
+export async function waitForCacheRevision(
   { store, clock }: ReadDeps,
   wanted: number | undefined,
   signal: AbortSignal,

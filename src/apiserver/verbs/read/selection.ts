@@ -2,7 +2,7 @@ import type { ObjectMeta } from '../../../api/meta.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
 import type { StoredEntry } from '../../../consensus/store/store.ts';
-import { mentions } from '../../builtin-controllers/ownership-index.ts';
+import { storedBytesInclude } from '../../builtin-controllers/ownership-index.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import type { ServedKind } from '../../schema/served-kind.ts';
 import { valueAt, type JsonObject } from '../../../base/json-object.ts';
@@ -30,7 +30,7 @@ export function parseSelection(query: URLSearchParams, kind: ResourceKind): Sele
   return {
     isEverything: labels.length === 0 && fields.length === 0,
     matches(entry, decode) {
-      if (!marks.every((mark) => mentions(entry, mark))) return false;
+      if (!marks.every((mark) => storedBytesInclude(entry, mark))) return false;
       const object = decode(entry);
       const metadata: ObjectMeta = metadataOf(object);
       return (

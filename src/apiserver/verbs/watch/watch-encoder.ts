@@ -2,16 +2,16 @@ import { apiError } from '../../../api/api-error.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Change, StoredEntry } from '../../../consensus/store/store.ts';
 import type { Representation } from '../../http/accept.ts';
-import { dropOwners, withRevision } from '../../registry/object-codec.ts';
+import { dropManagedFields, withRevision } from '../../registry/object-codec.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { encodeJson } from '../../schema/encode-json.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import { toPartialObjectMetadata } from '../../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../../table/table.ts';
-import { RecentLines } from './recent-lines.ts';
+import { EncodedEventCache } from './encoded-event-cache.ts';
 
 /** Whether the watcher's selectors matched before and after a change. */
-export interface Transition {
+export interface SelectorMatchTransition {
   readonly isBefore: boolean;
   readonly isAfter: boolean;
 }
@@ -20,7 +20,7 @@ export interface Transition {
 export interface WatchEncoder {
   initial(entry: StoredEntry): Buffer;
   /** An object that starts or stops matching is reported as added or deleted. */
-  change(change: Change, transition: Transition): Buffer;
+  change(change: Change, transition: SelectorMatchTransition): Buffer;
   bookmark(revision: number, isInitialEnd: boolean): Buffer;
 }
 
@@ -34,7 +34,7 @@ const eventHeads: Readonly<Record<ChangeType, Buffer>> = {
 const eventEnd = Buffer.from('}\n');
 
 // A kind's cached events are dropped together with the kind, as when its CRD changes.
-const recentLines = new WeakMap<ResourceKind, RecentLines>();
+const recentLines = new WeakMap<ResourceKind, EncodedEventCache>();
 
 interface EncoderOptions {
   readonly query: URLSearchParams;
@@ -48,7 +48,7 @@ export function createWatchEncoder(
 ): WatchEncoder {
   const { dropsOwners = false } = representation;
   const shape = createShow(kind, representation, { query, clock });
-  const show = (object: JsonObject): JsonObject => shape(dropsOwners ? dropOwners(object) : object);
+  const show = (object: JsonObject): JsonObject => shape(dropsOwners ? dropManagedFields(object) : object);
   const isWhole = representation.shape === 'object';
   const showEntry = (type: ChangeType, entry: StoredEntry): Buffer =>
     isWhole
@@ -60,7 +60,7 @@ export function createWatchEncoder(
     const last = previous === undefined ? {} : kind.codec.decode(previous);
     return formatEvent(type, encodeJson(show(withRevision(last, revision))));
   };
-  const recent = recentLines.get(kind) ?? new RecentLines();
+  const recent = recentLines.get(kind) ?? new EncodedEventCache();
   recentLines.set(kind, recent);
   return {
     initial: (entry) => showEntry('ADDED', entry),
@@ -83,7 +83,7 @@ export function createWatchEncoder(
   };
 }
 
-function typeOf({ entry }: Change, { isBefore, isAfter }: Transition): ChangeType {
+function typeOf({ entry }: Change, { isBefore, isAfter }: SelectorMatchTransition): ChangeType {
   if (!isAfter || entry === undefined) return 'DELETED';
   return isBefore ? 'MODIFIED' : 'ADDED';
 }

@@ -2,9 +2,9 @@ import { randomInt } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { apiError } from '../../../api/api-error.ts';
 import { controllersGroup } from '../../../api/names.ts';
-import { gaugeLoad } from '../../../base/gauge-load.ts';
+import { createLoadBasedDelay } from '../../../base/create-load-based-delay.ts';
 import { isConsensusError } from '../../../consensus/consensus-error.ts';
-import { openMessages } from '../../channels/open-messages.ts';
+import { openWebSocketResponse } from '../../channels/open-web-socket-response.ts';
 import { commonHeaders } from '../../http/answer.ts';
 import { type Exchange, flushHead, sendHead } from '../../http/exchange.ts';
 import type { StoredEntry } from '../../../consensus/store/store.ts';
@@ -13,8 +13,8 @@ import type { KindRegistry } from '../../registry/kind-registry.ts';
 import { endWhenForbidden } from './end-when-forbidden.ts';
 import { collectionPrefix } from '../read/list-objects.ts';
 import { type WatchOptions, parseWatchOptions } from '../read/list-options.ts';
-import { type ReadDeps, reachRevision } from '../read/read-revision.ts';
-import type { ResourceContext, WrittenAnswer } from '../resource-context.ts';
+import { type ReadDeps, waitForCacheRevision } from '../read/read-revision.ts';
+import type { ResourceContext, AlreadySentResult } from '../resource-context.ts';
 import { type Selection, parseSelection } from '../read/selection.ts';
 import { createWatchEncoder } from './watch-encoder.ts';
 import { WatchStream } from './watch-stream.ts';
@@ -28,25 +28,25 @@ export interface WatchDeps extends ReadDeps {
 // The default timeout is randomized, so that clients do not all reconnect in the same second.
 const defaultTimeoutSeconds = { from: 1800, to: 3600 };
 
-export async function watchObjects(deps: WatchDeps, context: ResourceContext): Promise<WrittenAnswer> {
+export async function watchObjects(deps: WatchDeps, context: ResourceContext): Promise<AlreadySentResult> {
   const { exchange, kind, representation } = context;
   const query = exchange.url.searchParams;
   const options = parseWatchOptions(query);
   const selection = parseSelection(query, kind);
   const encoder = createWatchEncoder(kind, representation, { query, clock: deps.clock });
-  if (options.sendsInitialEvents) await reachRevision(deps, options.revision, exchange.signal);
+  if (options.sendsInitialEvents) await waitForCacheRevision(deps, options.revision, exchange.signal);
 
   const upgrade = asUpgrade(exchange.response);
   const stream = new WatchStream({
     response:
       upgrade === undefined
         ? beginAnswer(exchange)
-        : await openMessages({ request: upgrade.req, response: upgrade }, 'lines'),
+        : await openWebSocketResponse({ request: upgrade.req, response: upgrade }, 'lines'),
     encoder,
     clock: deps.clock,
     allowsBookmarks: options.allowsBookmarks,
     // The controllers' caches are filled on this thread, between a client's requests.
-    findDelayMs: context.user.groups.includes(controllersGroup) ? gaugeLoad(deps.clock) : undefined,
+    findDelayMs: context.user.groups.includes(controllersGroup) ? createLoadBasedDelay(deps.clock) : undefined,
   });
   // However the watch ends, including by an error during setup, no timer or listener is left behind.
   using undo = new DisposableStack();

@@ -4,7 +4,7 @@ import type { Status } from '../../../api/api-error.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { alignTimer } from '../../../base/align-timer.ts';
 import type { Change, StoredEntry } from '../../../consensus/store/store.ts';
-import type { Transition, WatchEncoder } from './watch-encoder.ts';
+import type { SelectorMatchTransition, WatchEncoder } from './watch-encoder.ts';
 
 export interface WatchStreamOptions {
   readonly response: Writable;
@@ -69,7 +69,7 @@ export class WatchStream {
     this.#isLive = true;
   }
 
-  pushChange(change: Change, transition: Transition): void {
+  pushChange(change: Change, transition: SelectorMatchTransition): void {
     if (this.#isEnding) return;
     this.#toldMs = this.#options.clock.monotonicMs();
     if (!this.#isLive) this.#catchUpCount += 1;

@@ -4,13 +4,13 @@ import { checkConfiguration } from '../../managed-fields/typed/check-configurati
 import { typeOfObject } from '../../managed-fields/typed/field-type.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { checkEnvelope } from '../../registry/prepare-object.ts';
-import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import { checkNameMatches, checkNamespaceMatches } from '../object-place.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
 /** Returns the configuration with its name, limited to the part that the request can write. Throws a 400 if it is invalid. */
-export function checkApplied(context: ResourceContext, place: ObjectPlace, value: JsonObject): JsonObject {
+export function checkApplied(context: ResourceContext, place: NamespacedName, value: JsonObject): JsonObject {
   const { kind } = context;
   const { apiVersion = '', kind: given = '' } = value;
   if (apiVersion === '' || given === '') {
@@ -40,7 +40,7 @@ function limitToPart({ kind, info }: ResourceContext, configuration: JsonObject)
   return { apiVersion, kind: name, metadata: identity, ...(status === undefined ? {} : { status }) };
 }
 
-function cannotApply({ kind }: ResourceContext, place: ObjectPlace, problems: readonly string[]): Error {
+function cannotApply({ kind }: ResourceContext, place: NamespacedName, problems: readonly string[]): Error {
   const [first = ''] = problems;
   const text = problems.length === 1 ? first : `errors:\n${problems.map((line) => `  ${line}`).join('\n')}`;
   const what = `${place.namespace ?? ''}/${place.name}; ${kind.apiVersion}, Kind=${kind.served.kind}`;

@@ -9,15 +9,15 @@ import type { Tracking } from '../../managed-fields/track-write.ts';
 import { withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
-import { type ObjectPlace, storageKey } from '../../registry/storage-key.ts';
+import { type NamespacedName, storageKey } from '../../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../../schema/field-cause.ts';
 import { findForbiddenNulls } from '../../schema/forbidden-nulls.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import { checkApplied } from './applied-configuration.ts';
 import { checkMayCreate, insert } from './create-object.ts';
-import { checkUidIsKept, findStored, placeOf } from '../object-place.ts';
+import { checkUidIsKept, requireStoredObject, namespacedNameOf } from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { managerIdentity } from './track-update.ts';
 import { type WriteOptions, invalidOptions, parseWriteOptions } from './write-options.ts';
 
@@ -28,7 +28,7 @@ export function isApply(contentType: string | undefined): boolean {
 }
 
 interface Application {
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly configuration: JsonObject;
   readonly duplicateFields: readonly string[];
   readonly options: ApplyOptions;
@@ -42,10 +42,10 @@ export async function applyObject(
   deps: WriteDeps,
   context: ResourceContext,
   readConfiguration = checkApplied,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   const { exchange, kind, info } = context;
   const options = parseApplyOptions(exchange.url.searchParams);
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const { value, duplicateFields } = decodeApplyBody(await readBody(exchange));
   await exchange.pace();
   const configuration = readConfiguration(context, place, value);
@@ -64,7 +64,7 @@ async function createApplied(
   deps: WriteDeps,
   context: ResourceContext,
   application: Application,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   checkUidIsKept(context.kind, application.configuration, undefined);
   checkMayCreate(deps, context);
   return insert(deps, context, { ...application, ...mergeApplied(deps, context, application, {}) });
@@ -74,8 +74,8 @@ async function updateApplied(
   deps: WriteDeps,
   context: ResourceContext,
   application: Application,
-): Promise<ObjectAnswer> {
-  const { entry, stored } = findStored(deps, context.kind, application.place);
+): Promise<ObjectResult> {
+  const { entry, stored } = requireStoredObject(deps, context.kind, application.place);
   checkUidIsKept(context.kind, application.configuration, metadataOf(stored).uid);
   const merged = mergeApplied(deps, context, application, stored);
   return replaceObject(deps, context, { ...application, ...merged, entry });

@@ -11,9 +11,9 @@ import { withFreshState } from '../../registry/fresh-state.ts';
 import { forbiddenWrite } from '../../registry/refusals.ts';
 import { type JsonObject, valueAt } from '../../../base/json-object.ts';
 import { choosePatcher } from './choose-patcher.ts';
-import { findStored, placeOf } from '../object-place.ts';
+import { requireStoredObject, namespacedNameOf } from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';
 import { parseWriteOptions } from './write-options.ts';
 
@@ -22,14 +22,14 @@ export async function cordonMember(
   deps: WriteDeps,
   context: ResourceContext,
   members: ResourceContext,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   const { exchange, kind: nodes } = context;
   const patcher = choosePatcher(headerOf(exchange.request, 'content-type') ?? '', { isStrategic: true });
   const options = parseWriteOptions(exchange.url.searchParams, 'PatchOptions');
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const { value: patch, duplicateFields } = decodePatchBody(await readBody(exchange));
   return withFreshState(deps.store, exchange.signal, async () => {
-    const { entry, stored: node } = findStored(deps, nodes, place);
+    const { entry, stored: node } = requireStoredObject(deps, nodes, place);
     const patched = patcher(node, patch);
     const isRequested = valueAt(patched, ['spec', 'unschedulable']) === true;
     if (!isDeepStrictEqual(withCordon(node, isRequested), withCordon(patched, isRequested))) {

@@ -2,31 +2,31 @@ import { apiError, isApiError } from '../../../api/api-error.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitWrite } from '../../admission/admit.ts';
-import { checkRight } from '../../authz/authorizer.ts';
+import { requirePermission } from '../../authz/authorizer.ts';
 import { attributesOf } from '../../authz/request-attributes.ts';
 import { readObject } from '../../decode/decode-body.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
-import { LostRace, withFreshState } from '../../registry/fresh-state.ts';
+import { WriteConflict, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
 import { checkEnvelope, prepareCreate, validateObject } from '../../registry/prepare-object.ts';
 import { alreadyExists, resourceDetails } from '../../registry/refusals.ts';
 import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
-import { buildFirstProfile } from './first-profile.ts';
+import { buildDefaultProfileWrite } from './first-profile.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
-import { checkNamespaceMatches, placeOfNew } from '../object-place.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import { checkNamespaceMatches, namespacedNameForCreate } from '../object-place.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { restoreObject } from './restore-object.ts';
 import { trackUpdate } from './track-update.ts';
-import { type WriteOptions, parseWriteOptions, reportFindings } from './write-options.ts';
+import { type WriteOptions, parseWriteOptions, reportFieldValidation } from './write-options.ts';
 
 const maxGenerateAttempts = 8;
 const longestName = 253; // names are truncated, because they are logged before they are validated
 
-export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectResult> {
   const { exchange, kind, info } = context;
   const options = parseWriteOptions(exchange.url.searchParams, 'CreateOptions');
   const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
@@ -44,7 +44,7 @@ export async function createObject(deps: WriteDeps, context: ResourceContext): P
 
 /** A PUT or an apply of a missing object creates it, so permission to update must not bypass permission to create. */
 export function checkMayCreate({ authorizer }: WriteDeps, { exchange, info, user }: ResourceContext): void {
-  checkRight(authorizer, user, attributesOf({ ...info, verb: 'create' }, exchange.url.searchParams));
+  requirePermission(authorizer, user, attributesOf({ ...info, verb: 'create' }, exchange.url.searchParams));
 }
 
 interface NewObject {
@@ -60,7 +60,7 @@ export async function insert(
   deps: WriteDeps,
   context: ResourceContext,
   draft: NewObject,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   const isNameGenerated = ((metadataOf(draft.input) as { name?: string }).name ?? '') === '';
   const { signal } = context.exchange;
   for (let attempt = 1; ; attempt += 1) {
@@ -80,13 +80,13 @@ async function insertOnce(
   { input, duplicateFields, options, tracking }: NewObject,
 ): Promise<JsonObject> {
   const { kind, exchange, user, term } = context;
-  const place = placeOfNew(context, input);
+  const place = namespacedNameForCreate(context, input);
   exchange.log.createdName = place.name.slice(0, longestName);
   exchange.log.isDryRun = options.isDryRun;
   await exchange.pace();
   const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
   const prepared = restoreObject(deps, context, place, { input, created });
-  reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {
+  reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,
     warnings: exchange.warnings,
   });
@@ -105,7 +105,7 @@ async function insertOnce(
   const key = storageKey(kind.prefix, place);
   const write = {
     operation: { kind: 'put', key, value: kind.codec.encode(object) },
-    companions: [...buildFirstProfile(deps, kind, place), ...companions],
+    companions: [...buildDefaultProfileWrite(deps, kind, place), ...companions],
     conditions: [{ key, revision: 0 }, ...conditions],
     isDryRun: options.isDryRun,
     term,
@@ -127,7 +127,7 @@ async function insertOnce(
       const there = entry === undefined ? undefined : metadataOf(kind.codec.decode(entry));
       const refusal = alreadyExists(kind, place.name, there?.deletionTimestamp !== undefined);
       // Any other key is one that other writers change too, such as a snapshot's source.
-      throw result.key === key ? refusal : new LostRace(refusal, true);
+      throw result.key === key ? refusal : new WriteConflict(refusal, true);
     }
   }
 }

@@ -6,18 +6,18 @@ import type { ResourceKind } from '../../registry/resource-kind.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import { readDeleteOptions } from './delete-options.ts';
 import { listObjects } from '../read/list-objects.ts';
-import { placeOf } from '../object-place.ts';
+import { namespacedNameOf } from '../object-place.ts';
 import { removeObject } from './remove-object.ts';
-import type { ListAnswer, ObjectAnswer, PlainAnswer, ResourceContext } from '../resource-context.ts';
+import type { ListResult, ObjectResult, PlainJsonResult, ResourceContext } from '../resource-context.ts';
 
 export async function deleteObject(
   deps: WriteDeps,
   context: ResourceContext,
-): Promise<ObjectAnswer | PlainAnswer> {
+): Promise<ObjectResult | PlainJsonResult> {
   const { exchange } = context;
   const options = await readDeleteOptions(exchange);
   exchange.log.isDryRun = options.isDryRun;
-  const removal = { ...context, place: placeOf(context), options, warnings: exchange.warnings };
+  const removal = { ...context, place: namespacedNameOf(context), options, warnings: exchange.warnings };
   const { object, isGone } = await removeObject(deps, removal, exchange.signal);
   if (!isGone) return { kind: 'object', code: 200, object };
   return { kind: 'plain', code: 200, body: successStatus(context.kind, object) };
@@ -31,7 +31,7 @@ function successStatus({ served }: ResourceKind, object: JsonObject): object {
 }
 
 /** Deletes the objects that a list with the same parameters returns. Ignores those that are already gone. */
-export async function deleteCollection(deps: WriteDeps, context: ResourceContext): Promise<ListAnswer> {
+export async function deleteCollection(deps: WriteDeps, context: ResourceContext): Promise<ListResult> {
   const options = await readDeleteOptions(context.exchange);
   context.exchange.log.isDryRun = options.isDryRun;
   const list = await listObjects(deps, context);

@@ -4,7 +4,7 @@ import type { WriteOperation } from '../../../consensus/store/store.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { immortalNamespaces } from '../../admission/namespace-lifecycle.ts';
 import { prepareCreate } from '../../registry/prepare-object.ts';
-import { namespacePrefix, storageKey, type ObjectPlace } from '../../registry/storage-key.ts';
+import { namespacePrefix, storageKey, type NamespacedName } from '../../registry/storage-key.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
@@ -12,10 +12,10 @@ import { isJsonObject } from '../../../base/json-object.ts';
  * Returns the write that gives a new namespace its profile `default`, with the devices of the one in namespace `default`. It
  * is in the namespace's transaction, so a client that applies that profile never races with its creation.
  */
-export function buildFirstProfile(
+export function buildDefaultProfileWrite(
   { registry, store, clock }: WriteDeps,
   { prefix }: ResourceKind,
-  { name: namespace }: ObjectPlace,
+  { name: namespace }: NamespacedName,
 ): readonly WriteOperation[] {
   const profiles = registry.find(musterGroup, 'v1alpha1', 'profiles');
   if (prefix !== namespacePrefix || profiles === undefined || immortalNamespaces.includes(namespace))

@@ -14,15 +14,15 @@ import {
   checkNameMatches,
   checkNamespaceMatches,
   checkUidIsKept,
-  findStored,
-  placeOf,
+  requireStoredObject,
+  namespacedNameOf,
 } from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';
 import { invalidOptions, parseWriteOptions } from './write-options.ts';
 
-export async function patchObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+export async function patchObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectResult> {
   const { exchange, kind } = context;
   const contentType = headerOf(exchange.request, 'content-type') ?? '';
   if (isApply(contentType)) return applyObject(deps, context);
@@ -33,11 +33,11 @@ export async function patchObject(deps: WriteDeps, context: ResourceContext): Pr
     const cause = fieldCause.forbidden('force', 'may not be specified for non-apply patch');
     throw invalidOptions('PatchOptions', cause);
   }
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const { value: patch, duplicateFields } = decodePatchBody(await readBody(exchange));
   await exchange.pace();
   return withFreshState(deps.store, exchange.signal, () => {
-    const { entry, stored } = findStored(deps, kind, place);
+    const { entry, stored } = requireStoredObject(deps, kind, place);
     const patched = patcher(stored, patch);
     checkTypeIsKept(kind, patched, stored);
     const input = checkEnvelope(kind, patched);

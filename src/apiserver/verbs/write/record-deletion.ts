@@ -14,7 +14,7 @@ import { deletedByAnnotation, readRetentionHours } from '../../../api/storage/tr
 import { asObject, valueAt, type JsonObject } from '../../../base/json-object.ts';
 import type { AdmissionRequest, WriteDeps } from '../../admission/admission-rule.ts';
 import { viewStore } from '../../admission/store-view.ts';
-import { checkRight } from '../../authz/authorizer.ts';
+import { requirePermission } from '../../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { prefixOf } from '../../registry/storage-key.ts';
 
@@ -44,7 +44,7 @@ export function recordDeletion(
   }
   const { namespace = '' } = place;
   if (purge === true)
-    checkRight(authorizer, user, {
+    requirePermission(authorizer, user, {
       verb: 'delete',
       group: musterGroup,
       resource: trashItems.plural,

@@ -7,22 +7,22 @@ import { admitDelete } from '../../admission/admit.ts';
 import { commitWrite, replaceStored, type Write, type WriteResult } from '../../registry/commit-write.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { findDeleter } from '../../registry/find-deleter.ts';
-import { LostRace, requireNewest, withFreshState } from '../../registry/fresh-state.ts';
+import { WriteConflict, requireCurrentRevision, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
 import { conflict, resourceDetails } from '../../registry/refusals.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
-import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
-import { findStored } from '../object-place.ts';
+import { requireStoredObject } from '../object-place.ts';
 import { listDependents } from '../../audit/list-dependents.ts';
 import { recordDeletion } from './record-deletion.ts';
 
 interface Removal {
   readonly kind: ResourceKind;
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly options: DeleteOptions;
   readonly user: User;
   /** The user who deleted the owner, if the garbage collector deletes the object. */
@@ -46,7 +46,7 @@ export async function removeObject(deps: WriteDeps, removal: Removal, signal: Ab
 
 async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal): Promise<Removed> {
   const { kind, place, options, user, term } = removal;
-  const { entry, stored } = findStored(deps, kind, place);
+  const { entry, stored } = requireStoredObject(deps, kind, place);
   checkPreconditions(kind, options, stored);
   admitDelete({ operation: 'delete', kind, place, user, stored }, deps);
   const marked = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
@@ -62,7 +62,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   // A repeated deletion changes nothing.
   if (!isGone && object === stored) {
-    await requireNewest(deps.store, entry, () => conflict(kind, place.name), signal);
+    await requireCurrentRevision(deps.store, entry, () => conflict(kind, place.name), signal);
     return { object: stored, isGone };
   }
   const pending = { exchange: removal.exchange, key: entry.key, stored, object };
@@ -94,7 +94,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
     if (noted.kind === 'written') ({ revision } = noted);
   }
   const result = await commit(replacement, revision);
-  if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
+  if (result.kind === 'conflict') throw new WriteConflict(conflict(kind, place.name));
   for (const dependent of dependents) audited?.push(dependent);
   for (const warning of warnings) removal.warnings?.add(warning);
   if (isGone || result.kind === 'dry-run') return { object, isGone };

@@ -8,20 +8,20 @@ import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
 import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { replaceStored } from '../../registry/commit-write.ts';
-import { LostRace, requireNewest } from '../../registry/fresh-state.ts';
+import { WriteConflict, requireCurrentRevision } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
 import { prepareUpdate, validateObject } from '../../registry/prepare-object.ts';
 import { conflict } from '../../registry/refusals.ts';
-import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
-import { type WriteOptions, reportFindings } from './write-options.ts';
+import { type WriteOptions, reportFieldValidation } from './write-options.ts';
 import { listWrittenFields } from '../../audit/changed-fields.ts';
 
 interface Replacement {
-  readonly place: ObjectPlace;
+  readonly place: NamespacedName;
   readonly entry: StoredEntry;
   readonly input: JsonObject;
   readonly duplicateFields: readonly string[];
@@ -31,13 +31,13 @@ interface Replacement {
 
 /**
  * The shared last step of updates and patches. Replaces `entry` with `input`, or returns the stored object if nothing would
- * change. Throws `LostRace` if the entry is no longer current.
+ * change. Throws `WriteConflict` if the entry is no longer current.
  */
 export async function replaceObject(
   deps: WriteDeps,
   context: ResourceContext,
   { place, entry, input, duplicateFields, options, tracking }: Replacement,
-): Promise<ObjectAnswer> {
+): Promise<ObjectResult> {
   const { kind, exchange, user, term } = context;
   const { subresource } = context.info;
   exchange.log.isDryRun = options.isDryRun;
@@ -45,7 +45,7 @@ export async function replaceObject(
   const stored = kind.codec.decode(entry);
   checkPreconditions(context, input, stored);
   const { object: prepared, unknownFields } = prepareUpdate(kind, input, stored, subresource);
-  reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {
+  reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,
     warnings: exchange.warnings,
   });
@@ -67,7 +67,7 @@ export async function replaceObject(
     findType: typesOfKind(deps.registry, kind),
   });
   if (!isChanged && managedFieldsOf(object) === managedFieldsOf(stored)) {
-    await requireNewest(deps.store, entry, () => conflict(kind, place.name), exchange.signal);
+    await requireCurrentRevision(deps.store, entry, () => conflict(kind, place.name), exchange.signal);
     exchange.log.listChangedFields = () => [];
     return { kind: 'object', code: 200, object: stored };
   }
@@ -87,7 +87,7 @@ export async function replaceObject(
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
   if (result.kind === 'conflict') {
     const isShared = companions.some(({ key }) => key === result.key);
-    throw new LostRace(conflict(kind, place.name), isShared);
+    throw new WriteConflict(conflict(kind, place.name), isShared);
   }
   exchange.log.listChangedFields = () => listWrittenFields(stored, object, subresource);
   for (const warning of warnings) exchange.warnings.add(warning);

@@ -1,10 +1,10 @@
 import { apiError } from '../../../api/api-error.ts';
 import { restoreAnnotation } from '../../../api/names.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
-import { checkRight } from '../../authz/authorizer.ts';
+import { requirePermission } from '../../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { qualifiedResource, resourceDetails } from '../../registry/refusals.ts';
-import type { ObjectPlace } from '../../registry/storage-key.ts';
+import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
@@ -17,14 +17,14 @@ const uidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export function restoreObject(
   { authorizer }: WriteDeps,
   { kind, user }: ResourceContext,
-  place: ObjectPlace,
+  place: NamespacedName,
   { input, created }: { readonly input: JsonObject; readonly created: JsonObject },
 ): JsonObject {
   const { annotations = {}, ...metadata } = metadataOf(created);
   const { [restoreAnnotation]: desired, ...kept } = annotations;
   if (desired !== 'true') return created;
   const { group, plural } = kind.served;
-  checkRight(authorizer, user, { verb: 'restore', group, resource: plural, name: place.name });
+  requirePermission(authorizer, user, { verb: 'restore', group, resource: plural, name: place.name });
   const { uid } = metadataOf(input);
   if (uid === undefined || !uidForm.test(uid)) {
     const problem = 'cannot be restored: metadata.uid must be its original uid';

@@ -9,9 +9,9 @@ import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { ServedKind } from '../../schema/served-kind.ts';
 import { checkMayCreate, insert } from './create-object.ts';
-import { checkNameMatches, checkNamespaceMatches, findStored, placeOf } from '../object-place.ts';
+import { checkNameMatches, checkNamespaceMatches, requireStoredObject, namespacedNameOf } from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
-import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
+import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';
 import { parseWriteOptions } from './write-options.ts';
 
@@ -19,10 +19,10 @@ import { parseWriteOptions } from './write-options.ts';
 const needRevision = new Set(['events', 'leases', 'customresourcedefinitions']);
 const createdByUpdate = new Set(['clusterrolebindings', 'clusterroles', 'leases', 'rolebindings', 'roles']);
 
-export async function updateObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
+export async function updateObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectResult> {
   const { exchange, kind } = context;
   const options = parseWriteOptions(exchange.url.searchParams, 'UpdateOptions');
-  const place = placeOf(context);
+  const place = namespacedNameOf(context);
   const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
   const given = checkEnvelope(kind, value);
   checkNameMatches(place, given);
@@ -34,7 +34,7 @@ export async function updateObject(deps: WriteDeps, context: ResourceContext): P
       checkMayCreate(deps, context);
       return insert(deps, context, { input, duplicateFields, options });
     }
-    const { entry } = findStored(deps, kind, place);
+    const { entry } = requireStoredObject(deps, kind, place);
     checkRevisionGiven(kind.served, place.name, metadataOf(input).resourceVersion);
     const tracking = trackUpdate(context, { input, options });
     return replaceObject(deps, context, { place, entry, input, duplicateFields, options, tracking });

@@ -54,14 +54,14 @@ export function invalidOptions(optionsKind: string, cause: ReturnType<typeof fie
   return invalidObject({ group: 'meta.k8s.io', kind: optionsKind }, '', [cause]);
 }
 
-export interface StrictFindings {
+export interface FieldValidationFindings {
   readonly unknownFields: readonly string[];
   readonly duplicateFields: readonly string[];
 }
 
 /** Reports unknown and duplicate fields as an error, as warnings or not at all, according to `fieldValidation`. */
-export function reportFindings(
-  findings: StrictFindings,
+export function reportFieldValidation(
+  findings: FieldValidationFindings,
   mode: FieldValidation,
   report: { readonly kind: string; readonly version: string; readonly warnings: Set<string> },
 ): void {

@@ -34,7 +34,7 @@ const writebackMode = 0x60;
 /** The supported INCOMPAT feature bits: all except compression, journal_dev and dirdata. */
 const knownFeatures = 0x3_e7d6;
 
-export function corrupt(why: string): Error {
+export function corruptFileSystemError(why: string): Error {
   return new Error(`its file system is damaged: ${why}`);
 }
 
@@ -54,9 +54,9 @@ export async function openFileSystem(read: ReadAt): Promise<FileSystem> {
   const inodeBytes = superblock.readUInt32LE(0x4c) === 0 ? 128 : superblock.readUInt16LE(0x58);
   const descriptorBytes = (incompatible & features.wide) === 0 ? 32 : superblock.readUInt16LE(0xfe);
   if (blockShift > 6 || inodesPerGroup === 0 || inodeBytes < 128 || descriptorBytes < 32)
-    throw corrupt('its superblock is invalid');
+    throw corruptFileSystemError('its superblock is invalid');
   async function readInode(number: number): Promise<Inode> {
-    if (number < 1 || number > inodeCount) throw corrupt(`inode ${number} does not exist`);
+    if (number < 1 || number > inodeCount) throw corruptFileSystemError(`inode ${number} does not exist`);
     const group = Math.floor((number - 1) / inodesPerGroup);
     const descriptor = await read(
       locateDescriptor(superblock, blockBytes, descriptorBytes, group),

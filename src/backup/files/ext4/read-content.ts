@@ -1,5 +1,5 @@
-import type { Piece } from '../../../base/tar/entry.ts';
-import { corrupt, type FileSystem, type Inode } from './file-system.ts';
+import type { ContentChunk } from '../../../base/tar/entry.ts';
+import { corruptFileSystemError, type FileSystem, type Inode } from './file-system.ts';
 
 /** Consecutive blocks of a file. An unwritten run reads as zeros. */
 interface Run {
@@ -16,7 +16,7 @@ const longestWrittenRun = 32_768;
 const directBlocks = 12;
 
 /** Yields the content of an inode without its holes, in pieces that begin at a block. */
-export async function* readContent(fileSystem: FileSystem, inode: Inode): AsyncGenerator<Piece> {
+export async function* readContent(fileSystem: FileSystem, inode: Inode): AsyncGenerator<ContentChunk> {
   const { read, blockBytes } = fileSystem;
   if ((inode.flags & (flags.encrypted | flags.inline)) !== 0)
     throw new Error('encrypted files and the file system feature inline_data are not supported');
@@ -26,7 +26,7 @@ export async function* readContent(fileSystem: FileSystem, inode: Inode): AsyncG
       : readExtents(fileSystem, inode.map);
   let next = 0;
   for await (const { logical, physical, count, isUnwritten } of runs) {
-    if (logical < next || count === 0) throw corrupt('the extents of a file overlap');
+    if (logical < next || count === 0) throw corruptFileSystemError('the extents of a file overlap');
     next = logical + count;
     const start = logical * blockBytes;
     const end = Math.min(next * blockBytes, inode.sizeBytes);
@@ -43,7 +43,7 @@ async function* readExtents(fileSystem: FileSystem, node: Buffer, parentDepth?: 
   // Each level is lower and has entries, so a cycle or a repeated node ends in an error.
   const fits = parentDepth === undefined ? depth <= maxDepth : depth === parentDepth - 1 && count > 0;
   if (node.readUInt16LE(0) !== 0xf30a || !fits || 12 * (count + 1) > node.length)
-    throw corrupt('an extent tree is invalid');
+    throw corruptFileSystemError('an extent tree is invalid');
   const { read, blockBytes } = fileSystem;
   for (let at = 12; at <= 12 * count; at += 12) {
     if (depth > 0) {

@@ -1,6 +1,6 @@
-import { describeFile, showName, type Entry } from '../../../base/tar/entry.ts';
-import { findBelow } from '../read-subtree.ts';
-import { corrupt, type FileSystem, type Inode } from './file-system.ts';
+import { describeFile, printableEntryName, type Entry } from '../../../base/tar/entry.ts';
+import { findRelativePath } from '../read-subtree.ts';
+import { corruptFileSystemError, type FileSystem, type Inode } from './file-system.ts';
 import { readContent } from './read-content.ts';
 
 const rootInode = 2;
@@ -22,9 +22,9 @@ export function readTree(fileSystem: FileSystem, wanted: string): AsyncGenerator
   const firstNames = new Map<number, string>();
   const directories = new Set<number>();
   const isWanted = (name: string): boolean =>
-    name === wanted || (findBelow(name, wanted) ?? findBelow(wanted, name)) !== undefined;
+    name === wanted || (findRelativePath(name, wanted) ?? findRelativePath(wanted, name)) !== undefined;
   async function* visit(name: string, number: number): AsyncGenerator<Entry, undefined, undefined> {
-    if (name.length > longestName) throw new Error(`the path /${showName(name)}… is too long`);
+    if (name.length > longestName) throw new Error(`the path /${printableEntryName(name)}… is too long`);
     const inode = await fileSystem.readInode(number);
     const entry = await describe(fileSystem, name, inode);
     if (entry === undefined) return;
@@ -35,7 +35,7 @@ export function readTree(fileSystem: FileSystem, wanted: string): AsyncGenerator
         ? entry
         : { ...entry, type: 'link', target, sizeBytes: 0, content: [] };
     }
-    if (directories.has(number)) throw corrupt(`directory /${showName(name)} has two names`);
+    if (directories.has(number)) throw corruptFileSystemError(`directory /${printableEntryName(name)} has two names`);
     directories.add(number);
     yield entry;
     for await (const [own, child] of readDirectory(fileSystem, inode)) {
@@ -52,7 +52,7 @@ async function describe(fileSystem: FileSystem, name: string, inode: Inode): Pro
   if (type === undefined) return undefined;
   const entry = { ...describeFile(name, 0, []), type, mode: mode & 0o7777, uid, gid, mtime: String(mtime) };
   if (sizeBytes > (type === 'symlink' ? longestName : maxFileBytes))
-    throw corrupt(`/${showName(name)} claims to have ${sizeBytes} bytes`);
+    throw corruptFileSystemError(`/${printableEntryName(name)} claims to have ${sizeBytes} bytes`);
   if (type === 'file') return { ...entry, sizeBytes, content: readContent(fileSystem, inode) };
   return type === 'symlink' ? { ...entry, target: await readTarget(fileSystem, inode) } : entry;
 }
@@ -78,7 +78,7 @@ async function* readDirectory(
       const lengthBytes = stored === 0 || stored === 0xffff ? fileSystem.blockBytes : stored;
       const name = bytes.toString('latin1', at + 8, at + 8 + nameBytes);
       if (lengthBytes < 8 + nameBytes || (number !== 0 && !/^[^/\0]+$/.test(name)))
-        throw corrupt('a directory entry is invalid');
+        throw corruptFileSystemError('a directory entry is invalid');
       if (number !== 0 && name !== '.' && name !== '..') yield [name, number];
       at += lengthBytes;
     }

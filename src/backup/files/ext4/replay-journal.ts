@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { FileHandle } from 'node:fs/promises';
-import { briefLine } from '../../../base/plain-line.ts';
-import { canJail, describeJail, findProgram, resticUser, spawnJailed } from '../../jail.ts';
+import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
+import { canJail, buildJailArgs, findProgram, resticUser, spawnJailed } from '../../jail.ts';
 import type { FileSystem } from './file-system.ts';
 
 const replayMinutes = 10;
@@ -15,7 +15,7 @@ const obstacles: Readonly<Record<Exclude<FileSystem['journal'], 'internal'>, str
   writeback: 'its journal does not order data (data=writeback)',
 };
 
-export function refuseUnfrozen(cause: string, advice = otherWays): Error {
+export function unfrozenFileSystemError(cause: string, advice = otherWays): Error {
   return new Error(
     `its file system was not frozen, and ${cause}, so a file could have another file's content; ${advice}`,
   );
@@ -23,16 +23,16 @@ export function refuseUnfrozen(cause: string, advice = otherWays): Error {
 
 /** Returns the path of e2fsck, or throws the reason why this journal cannot be replayed here. */
 export async function prepareReplay({ journal }: FileSystem): Promise<string> {
-  if (journal !== 'internal') throw refuseUnfrozen(obstacles[journal]);
+  if (journal !== 'internal') throw unfrozenFileSystemError(obstacles[journal]);
   // A tenant wrote the disk, and this process has the keys to the whole backup. So e2fsck never runs outside the jail.
   if (!(await canJail()))
-    throw refuseUnfrozen(
+    throw unfrozenFileSystemError(
       'its journal is replayed only in a jail',
       `run this as root on a host with Muster's Debian package, ${otherWays}`,
     );
   const program = await findProgram('e2fsck');
   if (program !== undefined) return program;
-  throw refuseUnfrozen('replaying its journal needs e2fsck', 'run "apt-get install e2fsprogs" on this host');
+  throw unfrozenFileSystemError('replaying its journal needs e2fsck', 'run "apt-get install e2fsprogs" on this host');
 }
 
 /**
@@ -50,7 +50,7 @@ export async function replayJournal(program: string, file: FileHandle, signal: A
     });
   });
   const words = [
-    ...[...describeJail(user, limits), '--proc', `--program=${program}`, '--'],
+    ...[...buildJailArgs(user, limits), '--proc', `--program=${program}`, '--'],
     // With -p, e2fsck fails where -y would discard a damaged journal. The file has no other name than its descriptor.
     ...['env', 'EXT2FS_NO_MTAB_OK=1', '/program', '-p', '-E', 'journal_only', '/proc/self/fd/3'],
   ];
@@ -67,9 +67,9 @@ export async function replayJournal(program: string, file: FileHandle, signal: A
   await once(child, 'close');
   // Exit code 1 is a failure too: e2fsck has then repaired something by guessing.
   if (child.exitCode === 0) return;
-  const said = briefLine(output.replaceAll(/\/proc\/self\/fd\/3:? ?/g, ''), 300);
+  const said = sanitizeAndTruncateLine(output.replaceAll(/\/proc\/self\/fd\/3:? ?/g, ''), 300);
   const cause = child.killed
     ? `e2fsck did not end within ${replayMinutes} minutes`
     : `e2fsck ended with ${child.signalCode ?? `exit code ${child.exitCode}`}: ${said}`;
-  throw refuseUnfrozen(`its journal could not be replayed (${cause})`);
+  throw unfrozenFileSystemError(`its journal could not be replayed (${cause})`);
 }

@@ -32,7 +32,7 @@ export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortS
   const connection = await dialProxy(proxy, signal);
   const client = await createClient(connection);
   try {
-    const headers = { host: path, ...authorizeAt(proxy) };
+    const headers = { host: path, ...proxyAuthorizationHeaders(proxy) };
     const { statusCode, socket } = await client.connect({ path, headers, signal }).catch((cause: unknown) => {
       throw new Error(`the proxy ${proxy.origin} did not connect to ${path}`, { cause });
     });
@@ -49,14 +49,14 @@ export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortS
 export async function dialProxy({ origin }: HttpProxy, signal: AbortSignal): Promise<Socket> {
   const url = new URL(origin);
   try {
-    return await secure(await dial(url, {}, signal), url, undefined, signal);
+    return await startTlsIfHttps(await dial(url, {}, signal), url, undefined, signal);
   } catch (cause) {
     throw new Error(`cannot connect to the proxy ${origin}`, { cause });
   }
 }
 
 /** Starts TLS if `url` is https. `caBundle` replaces the host's CAs. */
-export async function secure(
+export async function startTlsIfHttps(
   socket: Socket,
   url: URL,
   caBundle: string | undefined,
@@ -88,7 +88,7 @@ export async function createClient(socket: Socket): Promise<Client> {
   return (await import('./socket-client.ts')).createSocketClient(socket);
 }
 
-export function authorizeAt({ credentials }: HttpProxy): Readonly<Record<string, string>> {
+export function proxyAuthorizationHeaders({ credentials }: HttpProxy): Readonly<Record<string, string>> {
   if (credentials === undefined) return {};
   const pair = Buffer.from(`${credentials.username}:${credentials.password}`);
   return { 'proxy-authorization': `Basic ${pair.toString('base64')}` };

@@ -6,7 +6,7 @@ import { systemClock } from '../../clock.ts';
 import { createDeadline } from '../../deadline.ts';
 import { systemCodeOf } from '../../system-code-of.ts';
 import type { HttpProxy } from './choose-proxy.ts';
-import { authorizeAt, createClient, describeRefusal, dial, dialProxy, secure, type Route } from './dial.ts';
+import { proxyAuthorizationHeaders, createClient, describeRefusal, dial, dialProxy, startTlsIfHttps, type Route } from './dial.ts';
 
 export interface OutboundLimits {
   /** CAs in PEM that replace those of the host. */
@@ -79,7 +79,7 @@ function buildOptions(
       'accept-encoding': gzip ? 'gzip' : 'identity',
       ...headers,
       host: url.host,
-      ...(forwarder && authorizeAt(forwarder)),
+      ...(forwarder && proxyAuthorizationHeaders(forwarder)),
     },
   };
 }
@@ -104,7 +104,7 @@ async function connect(url: URL, request: OutboundRequest, idleMs: number): Prom
   const { signal } = deadline;
   try {
     if (proxy !== undefined && url.protocol === 'http:') return await dialProxy(proxy, signal);
-    return await secure(await dial(url, request, signal), url, caBundle, signal);
+    return await startTlsIfHttps(await dial(url, request, signal), url, caBundle, signal);
   } catch (error) {
     signal.throwIfAborted();
     throw error;

@@ -3,7 +3,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { ClusterLink } from '../../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../../api/generated/resources.ts';
 import { buildLinkTokenSecret, readLinkTokenSecret } from '../../../api/link/link-secrets.ts';
-import { linkTokenPlace } from '../../../api/link/link.ts';
+import { linkTokenSecretName } from '../../../api/link/link.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { decodeLinkToken } from '../../../membership/client/link-token.ts';
 import { confirm } from '../../shared/ask.ts';
@@ -14,7 +14,7 @@ import { getLink } from './link-access.ts';
 import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
 import { readInput, type InputFlags } from '../../shared/forms/read-input.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { knownOf } from '../../../base/json-object.ts';
+import { omitUndefined } from '../../../base/json-object.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 import { linkForm } from '../../../lxd/forms/cluster-forms.ts';
 import { readStandardInput } from '../../../documents/read-text.ts';
@@ -40,7 +40,7 @@ export async function createLink(
     throw new UsageError(
       `standard input has the type ${given.type}; choose the type of a link with a flag, such as --inbound`,
     );
-  const spec = patchSpec(given, knownOf({ ...asked }));
+  const spec = patchSpec(given, omitUndefined({ ...asked }));
   const link = await write(() =>
     createObject(connection, clusterLinks, name, { metadata, spec }, `link "${name}" already exists`),
   );
@@ -66,7 +66,7 @@ async function readToken({ token: given }: CreateFlags): Promise<string | undefi
 async function printToken(connection: ClusterConnection, name: string, flags: CreateFlags): Promise<void> {
   await waitFor(connection, name, ({ status }) => status?.tokenSecret !== undefined);
   const token = readLinkTokenSecret(
-    await connection.clusterApi.get(secrets, linkTokenPlace(name), connection.signal),
+    await connection.clusterApi.get(secrets, linkTokenSecretName(name), connection.signal),
   );
   if (token === undefined) throw new Error(`the token of link ${name} is gone`);
   const more = flags.inbound === true ? ' --unidirectional' : '';

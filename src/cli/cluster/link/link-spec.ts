@@ -1,5 +1,5 @@
 import type { ClusterLink } from '../../../api/generated/cluster-link.ts';
-import { linkTokenPlace, type LinkType } from '../../../api/link/link.ts';
+import { linkTokenSecretName, type LinkType } from '../../../api/link/link.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 
@@ -37,7 +37,7 @@ export function buildLinkSpec(
     description: flags.description,
     tokenExpiry: flags.expires,
     fingerprint: flags.fingerprint,
-    ...(token === undefined ? {} : { tokenSecret: linkTokenPlace(name).name }),
+    ...(token === undefined ? {} : { tokenSecret: linkTokenSecretName(name).name }),
     ...(authGroup.length === 0 ? {} : { groups: [...authGroup] }),
     ...(remoteAddress.length === 0 ? {} : { addresses: remoteAddress.map(withPort) }),
     ...(words.length === 0 ? {} : { config: Object.fromEntries(readKeyValues(words)) }),

@@ -2,7 +2,7 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { ClusterLink } from '../../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../../api/generated/resources.ts';
 import { failoverCondition } from '../../../api/link/failover.ts';
-import { isAnswering, linkTypeOf, linkUserName } from '../../../api/link/link.ts';
+import { acceptsInboundRequests, linkTypeOf, linkUserName } from '../../../api/link/link.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { printValue } from '../../shared/escape-console.ts';
@@ -43,7 +43,7 @@ export async function printLinkInfo(connection: ClusterConnection, name: string)
   const failover = findCondition(status, failoverCondition);
   if (failover !== undefined) console.log(`Failover: ${failover.reason} (${failover.message})`);
   if (status.fingerprint !== undefined) console.log(`Fingerprint: ${status.fingerprint}`);
-  if (isAnswering(link))
+  if (acceptsInboundRequests(link))
     console.log(`Local user name: ${[linkUserName(name), ...(spec.groups ?? [])].join(', in group ')}`);
   const rows = (status.members ?? []).map((one) => [
     one.address,

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { isJsonObject } from '../../../base/json-object.ts';
 import type { HostRecord } from '../host-record.ts';
-import { HostRefused, type HostSource, type HostState } from '../host-source.ts';
-import { askMaas, cleanMaasText } from './ask-maas.ts';
+import { HostRequestRefusedError, type HostProvider, type HostState } from '../host-provider.ts';
+import { callMaasApi, redactMaasText } from './call-maas-api.ts';
 import type { MaasServer } from './maas-server.ts';
 
 type Form = readonly (readonly [string, string])[];
@@ -32,15 +32,15 @@ const maxEvents = 15;
  * Opens MAAS as a host source. Machines are allocated with the record's claim as their `agent_name`, by which they are
  * found again.
  */
-export async function openMaasSource(
+export async function createMaasHostProvider(
   server: MaasServer,
   requests: MaasOptions = { constraints: [] },
-): Promise<HostSource> {
+): Promise<HostProvider> {
   // Check that the server applies the agent_name filter. Otherwise other users' machines could be released.
   if ((await listMachines(server, randomUUID())).length > 0)
     throw new Error(`MAAS at ${server.url} ignores the agent_name filter, so it is not safe to use`);
   const change = (machine: Machine, op: string, form: Form) =>
-    askMaas(server, { path: `machines/${machine.id}/?op=${op}`, form });
+    callMaasApi(server, { path: `machines/${machine.id}/?op=${op}`, form });
   return {
     where: { source: 'maas', placeId: new URL(server.url).origin, place: server.url },
     observe: async (host) => evaluateMachine(await findMachine(server, host)),
@@ -71,7 +71,7 @@ async function allocate(
     ['comment', `For the Muster host ${name}`],
     ...constraints,
   ];
-  return readMachine(server, await askMaas(server, { path: 'machines/?op=allocate', form }));
+  return readMachine(server, await callMaasApi(server, { path: 'machines/?op=allocate', form }));
 }
 
 async function findMachine(server: MaasServer, { name, claim }: HostRecord): Promise<Machine | undefined> {
@@ -79,13 +79,13 @@ async function findMachine(server: MaasServer, { name, claim }: HostRecord): Pro
     ({ status }) => !leaving.includes(status),
   );
   if (machine === undefined || other === undefined) return machine;
-  throw new HostRefused(
+  throw new HostRequestRefusedError(
     `MAAS has both ${machine.hostname} and ${other.hostname} for ${name}; release one of them there`,
   );
 }
 
 async function listMachines(server: MaasServer, claim: string): Promise<readonly Machine[]> {
-  const answer = await askMaas(server, { path: `machines/?agent_name=${agentOf(claim)}` });
+  const answer = await callMaasApi(server, { path: `machines/?agent_name=${agentOf(claim)}` });
   if (!Array.isArray(answer)) throw new Error(`MAAS at ${server.url} did not return a list of machines`);
   return answer.map((one) => readMachine(server, one));
 }
@@ -128,7 +128,7 @@ async function explainMachine(
   server: MaasServer,
   { id, hostname, status }: Machine,
 ): Promise<readonly string[]> {
-  const answer = await askMaas(server, { path: `events/?op=query&id=${id}&limit=${maxEvents}` });
+  const answer = await callMaasApi(server, { path: `events/?op=query&id=${id}&limit=${maxEvents}` });
   const events = isJsonObject(answer) && Array.isArray(answer['events']) ? answer['events'] : [];
   const lines = events
     .slice(0, maxEvents)
@@ -148,7 +148,7 @@ async function explainMachine(
 }
 
 function readText(server: MaasServer, value: unknown): string {
-  return typeof value === 'string' ? cleanMaasText(server, value) : '';
+  return typeof value === 'string' ? redactMaasText(server, value) : '';
 }
 
 function agentOf(claim: string): string {

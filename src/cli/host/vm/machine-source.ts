@@ -10,7 +10,7 @@ import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import { resourcePath, type Resource } from '../../../api/resource.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
-import { briefLine } from '../../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 import type { ListOptions } from '../../../runtime/cluster-api.ts';
 import { runRemote } from '../../../runtime/run-remote.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
@@ -18,8 +18,8 @@ import { watchListUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { HostRecord } from '../host-record.ts';
-import { HostRefused, type HostSource, type HostState } from '../host-source.ts';
-import { buildMachine, claimLabel, type MachineShape } from './build-machine.ts';
+import { HostRequestRefusedError, type HostProvider, type HostState } from '../host-provider.ts';
+import { buildHostVmObjects, claimLabel, type HostVmSpec } from './build-host-vm-objects.ts';
 
 const removalMs = 300_000;
 
@@ -29,10 +29,10 @@ const maxChars = 16_384;
 const readMs = 30_000;
 
 /** A source of VMs in the connection's namespace. Without `shape`, it can only observe and remove them. */
-export async function openMachineSource(
+export async function createVmHostProvider(
   connection: ClusterConnection,
-  shape?: MachineShape,
-): Promise<HostSource> {
+  shape?: HostVmSpec,
+): Promise<HostProvider> {
   const { clusterApi, endpoint, namespace, signal } = connection;
   const placeId = (await clusterApi.get(namespaces, { name: namespace }, signal))?.metadata.uid;
   if (placeId === undefined) throw new UsageError(`${endpoint.server} has no namespace "${namespace}"`);
@@ -42,7 +42,7 @@ export async function openMachineSource(
     observe: async (host) => evaluateMachine(await find(host)),
     async start(host, userData) {
       if (shape === undefined) throw new Error('no VM settings were given');
-      const { volumes, instance } = buildMachine(host, shape, userData);
+      const { volumes, instance } = buildHostVmObjects(host, shape, userData);
       for (const volume of volumes) await ensure(connection, storageVolumes, volume);
       await ensure(connection, instances, instance);
     },
@@ -73,7 +73,7 @@ function evaluateMachine(instance: Instance | undefined): HostState {
   return {
     ...known,
     kind: progress.isStalled ? 'failed' : 'started',
-    message: briefLine(progress.message, 300),
+    message: sanitizeAndTruncateLine(progress.message, 300),
   };
 }
 
@@ -86,7 +86,7 @@ async function ensure<T extends KubernetesObject>(
   const found = await clusterApi.get(resource, object.metadata, signal);
   if (found?.metadata.labels?.[claimLabel] === labels?.[claimLabel]) return;
   if (found !== undefined)
-    throw new HostRefused(
+    throw new HostRequestRefusedError(
       `${resource.kind} ${name} already exists; choose another name, or another --namespace`,
     );
   try {
@@ -95,7 +95,7 @@ async function ensure<T extends KubernetesObject>(
     const isNo = (['BadRequest', 'Forbidden', 'Invalid'] as const).some((reason) =>
       isApiError(error, reason),
     );
-    throw isNo ? new HostRefused(`creating ${resource.kind} ${name}`, { cause: error }) : error;
+    throw isNo ? new HostRequestRefusedError(`creating ${resource.kind} ${name}`, { cause: error }) : error;
   }
 }
 
@@ -173,5 +173,5 @@ export async function readBootLog(
     await pipeline(await sendContent(endpoint, asked, AbortSignal.timeout(readMs)), sink);
   }
   const lines = stripVTControlCharacters(text).trimEnd().split('\n').slice(-maxLines);
-  return [`the end of ${isRead ? logFile : 'its console'}:`, ...lines.map((line) => briefLine(line, 200))];
+  return [`the end of ${isRead ? logFile : 'its console'}:`, ...lines.map((line) => sanitizeAndTruncateLine(line, 200))];
 }

@@ -31,7 +31,7 @@ export function toBytes(text: string): string {
 }
 
 /** Returns the name relative to a directory, or undefined if it is outside that directory. */
-export function within(directory: string, name: string): string | undefined {
+export function relativeEntryName(directory: string, name: string): string | undefined {
   if (directory === '') return name;
   return `${name}/`.startsWith(`${directory}/`) ? name.slice(directory.length + 1) : undefined;
 }

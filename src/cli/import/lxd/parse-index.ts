@@ -1,7 +1,7 @@
 import { asObject, isJsonObject } from '../../../base/json-object.ts';
-import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../../lxd/lxd-objects.ts';
+import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, LxdConfigMap } from '../../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../shared/yaml.ts';
-import { showText } from '../../../base/tar/entry.ts';
+import { printableText } from '../../../base/tar/entry.ts';
 import type { IdRange } from '../owners.ts';
 
 export interface LxdIndex {
@@ -26,10 +26,10 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
     backupYaml === undefined ? asObject(index['config']) : parseFields(backupYaml, 'backup.yaml');
   const version = textOf(config['version']);
   if (!['', '0', '1', '2'].includes(version))
-    throw new Error(`its index has version ${showText(version)}, and this release reads 1 and 2`);
+    throw new Error(`its index has version ${printableText(version)}, and this release reads 1 and 2`);
   const type = textOf(index['type']) || 'container';
   if (type !== 'container' && type !== 'virtual-machine' && type !== 'custom')
-    throw new Error(`it contains a ${showText(type)}, which is not supported`);
+    throw new Error(`it contains a ${printableText(type)}, which is not supported`);
   const name = textOf(index['name']);
   const optimizedFor = index['optimized'] === true ? textOf(index['backend']) : undefined;
   if (type === 'custom') {
@@ -54,7 +54,7 @@ export function parseFields(text: string, file: string): Fields {
     return asObject(parseYaml(text, { maxAliases: 0 }));
   } catch (error) {
     const [why = ''] = String(error instanceof Error ? error.message : error).split('\n', 1);
-    throw new Error(`${file} is not valid LXD or Incus YAML`, { cause: showText(why) });
+    throw new Error(`${file} is not valid LXD or Incus YAML`, { cause: printableText(why) });
   }
 }
 
@@ -92,7 +92,7 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
 }
 
 /** Returns the ID map by which the owners on that disk are shifted. */
-export function readIdRanges(config: Values | null | undefined): readonly IdRange[] {
+export function readIdRanges(config: LxdConfigMap | null | undefined): readonly IdRange[] {
   const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
   const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(asObject);
   // The kernel allows 340 ranges each for user and group IDs.
@@ -116,7 +116,7 @@ export function textOf(value: unknown): string {
     : '';
 }
 
-function valuesOf(value: unknown): Values {
+function valuesOf(value: unknown): LxdConfigMap {
   return Object.fromEntries(Object.entries(asObject(value)).map(([key, one]) => [key, textOf(one)]));
 }
 

@@ -1,15 +1,15 @@
 import { asObject } from '../../../base/json-object.ts';
-import { diskFile, type Reading } from '../backup.ts';
+import { diskFile, type BackupReadContext } from '../backup.ts';
 import type { Range } from '../../../base/nameless-file.ts';
 import { openSpool, spoolAll } from '../scratch-file.ts';
 import { createByteReader } from '../../../base/tar/byte-reader.ts';
-import { readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
+import { readText, printableEntryName, printableText, type Entry } from '../../../base/tar/entry.ts';
 import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';
 import { toBytes, type Layout } from './layout.ts';
 import { listOf, maxYamlBytes, parseFields, textOf } from './parse-index.ts';
 import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';
 
-interface Receiving extends Reading {
+interface Receiving extends BackupReadContext {
   readonly receiver: OpenReceiver;
   readonly layout: Layout;
   readonly signal: AbortSignal;
@@ -22,7 +22,7 @@ const plainWay = 'export it without --optimized-storage';
 export function requireReceiver(optimizedFor: string, { isBlock }: Layout): OpenReceiver {
   if (optimizedFor !== 'btrfs' && optimizedFor !== 'zfs')
     throw new Error(
-      `it contains streams of the driver "${showText(optimizedFor)}", which is not supported; ${plainWay}`,
+      `it contains streams of the driver "${printableText(optimizedFor)}", which is not supported; ${plainWay}`,
     );
   if (process.getuid?.() !== 0)
     throw new Error(
@@ -43,7 +43,7 @@ export async function* receiveStreams(
   for await (const entry of entries) {
     if (entry.name === headerEntry) header = await readText(entry, maxYamlBytes);
     else if (entry.type !== 'file' || !entry.name.endsWith('.bin')) yield entry;
-    else if (streams.has(entry.name)) throw new Error(`it has ${showName(entry.name)} twice`);
+    else if (streams.has(entry.name)) throw new Error(`it has ${printableEntryName(entry.name)} twice`);
     else if (streams.size === maxStreams) throw new Error(`it has more than ${maxStreams} streams`);
     else streams.set(entry.name, await spoolAll(spool, bytesOf(entry)));
   }
@@ -53,9 +53,9 @@ export async function* receiveStreams(
     for (const path of ['', ...(nested.get(disk) ?? [])]) {
       const name = nameStream(directory, path);
       const range = streams.get(name);
-      if (range === undefined) throw new Error(`it lacks ${showName(name)}`);
+      if (range === undefined) throw new Error(`it lacks ${printableEntryName(name)}`);
       streams.delete(name);
-      report(`receiving ${showName(name)}`);
+      report(`receiving ${printableEntryName(name)}`);
       const tree = scratch.receive(spool.read([range]));
       try {
         for await (const entry of readEntries(createByteReader(tree)))
@@ -67,7 +67,7 @@ export async function* receiveStreams(
   }
   // On ZFS, the files that LXD keeps beside a VM's disk have their own streams.
   for (const directory of layout.directories.values()) streams.delete(`${directory}-config.bin`);
-  for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', showName(name));
+  for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', printableEntryName(name));
 }
 
 async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { mkfsBtrfs } from '../../../base/mkfs-btrfs.ts';
 import { diskFile } from '../backup.ts';
-import { readTool } from '../read-tool.ts';
+import { streamProgramOutput } from '../stream-program-output.ts';
 import { findScratchDirectory, requireSpace } from '../scratch-file.ts';
 
 /** A private file system that receives streams. Streams are parsed by the kernel, so members never get one (ADR 183). */
@@ -104,7 +104,7 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
         const enter = ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, 'setpriv', '--pdeathsig=KILL'];
         const alone = [...enter, 'unshare', '--pid', '--kill-child'];
         const script = `{ ${receive}\n} >&2\n${pack}`;
-        yield* readTool(
+        yield* streamProgramOutput(
           { words: [...alone, 'sh', '-ec', script, name, `${++count}`], packageName, input },
           signal,
         );

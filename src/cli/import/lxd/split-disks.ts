@@ -1,11 +1,11 @@
 import { machine } from 'node:os';
 import { asObject } from '../../../base/json-object.ts';
-import { diskFile, packMetadata, spooledDisk, type Disk, type Reading } from '../backup.ts';
+import { diskFile, packMetadata, spooledDisk, type Disk, type BackupReadContext } from '../backup.ts';
 import type { Range } from '../../../base/nameless-file.ts';
-import { describeFile, readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
-import { unshift, type IdRange } from '../owners.ts';
-import { createTreeWriter, type LeaveOut, type TreeWriter } from '../tree-writer.ts';
-import { findLayout, within, type Layout } from './layout.ts';
+import { describeFile, readText, printableEntryName, printableText, type Entry } from '../../../base/tar/entry.ts';
+import { unshiftOwnerIds, type IdRange } from '../owners.ts';
+import { createTreeWriter, type ReportSkippedItem, type TreeWriter } from '../tree-writer.ts';
+import { findLayout, relativeEntryName, type Layout } from './layout.ts';
 import { listOf, parseFields, readIdRanges, textOf, type LxdIndex } from './parse-index.ts';
 
 const maxSideFiles = 256;
@@ -19,7 +19,7 @@ const templateName = /^\w[\w.+@-]{0,88}$/;
 export async function splitDisks(
   index: LxdIndex,
   entries: AsyncIterable<Entry>,
-  reading: Reading,
+  reading: BackupReadContext,
 ): Promise<ReadonlyMap<string, Disk>> {
   const layout = findLayout(index);
   const place = createPlacer(layout);
@@ -29,7 +29,7 @@ export async function splitDisks(
     const found = place(entry);
     if (found?.entry !== undefined) await trees.add(found.disk, found.entry);
     else if (found === undefined && entry.type !== 'directory')
-      reading.leaveOut('files that belong to none of its disks', showName(entry.name));
+      reading.leaveOut('files that belong to none of its disks', printableEntryName(entry.name));
     else if (found?.disk === '' && isSideFile(found.name, entry) && sideFiles.size < maxSideFiles)
       sideFiles.set(found.name, await readText(entry, maxTemplateBytes));
   }
@@ -45,7 +45,7 @@ export async function splitDisks(
 }
 
 /** Packs the disks one after the other, in the export's order. Each uses the ID map from the time it was taken. */
-function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOut }: Reading) {
+function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOut }: BackupReadContext) {
   const configs = new Map(snapshots.map(({ name, config }) => [name, config]));
   configs.set('', (instance ?? volume)?.config);
   const packed = new Map<string, readonly Range[]>();
@@ -59,7 +59,7 @@ function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOu
       if ((await end()).has(disk)) throw new Error(`it has ${nameDisk(disk)} twice`);
       open = { disk, writer: createTreeWriter(spool, leaveOut), ids: readIdRanges(configs.get(disk)) };
     }
-    await open.writer.add(unshift(entry, open.ids));
+    await open.writer.add(unshiftOwnerIds(entry, open.ids));
   };
   return { add, end };
 }
@@ -67,7 +67,7 @@ function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOu
 function describeDisks(
   { type, instance }: LxdIndex,
   files: ReadonlyMap<string, string>,
-  { leaveOut }: Reading,
+  { leaveOut }: BackupReadContext,
 ) {
   const architecture = instance?.architecture || machine();
   const hasRun = instance?.config?.['volatile.apply_template'] !== 'create';
@@ -79,7 +79,7 @@ function describeDisks(
 }
 
 function nameDisk(disk: string): string {
-  return disk === '' ? 'its disk' : `the disk of snapshot ${showText(disk)}`;
+  return disk === '' ? 'its disk' : `the disk of snapshot ${printableText(disk)}`;
 }
 
 function isSideFile(name: string, { type, sizeBytes }: Entry): boolean {
@@ -107,11 +107,11 @@ function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) =>
     const disk = disks.get(directory ?? '');
     if (directory === undefined || disk === undefined) return undefined;
     const top = root === '' ? directory : `${directory}/${root}`;
-    const name = isBlock ? undefined : within(top, entry.name);
-    if (name === undefined) return { disk, name: within(directory, entry.name) ?? '' };
-    const target = entry.type === 'link' ? within(top, entry.target) : entry.target;
+    const name = isBlock ? undefined : relativeEntryName(top, entry.name);
+    if (name === undefined) return { disk, name: relativeEntryName(directory, entry.name) ?? '' };
+    const target = entry.type === 'link' ? relativeEntryName(top, entry.target) : entry.target;
     if (target === undefined)
-      throw new Error(`${showName(entry.name)} is a hard link to a file outside its disk`);
+      throw new Error(`${printableEntryName(entry.name)} is a hard link to a file outside its disk`);
     return { disk, name, entry: { ...entry, name, target } };
   };
 }
@@ -121,7 +121,7 @@ function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) =>
  * run, the `create` trigger is dropped because it would overwrite the owner's changes, except for /etc/hostname, which is
  * never unpacked.
  */
-export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolean, leaveOut: LeaveOut) {
+export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolean, leaveOut: ReportSkippedItem) {
   const metadata = parseFields(files.get('metadata.yaml') || '{}', 'metadata.yaml');
   const texts = new Map<string, string>();
   const kept: (readonly [string, object])[] = [];
@@ -130,7 +130,7 @@ export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolea
     const file = textOf(template['template']);
     const text = files.get(`templates/${file}`);
     if (text === undefined || !templateName.test(file) || kept.length === maxTemplates) {
-      leaveOut('templates', `that for ${showText(path)}`);
+      leaveOut('templates', `that for ${printableText(path)}`);
       continue;
     }
     const isDone = hasRun && !/^\/?etc\/hostname$/.test(path);

@@ -1,22 +1,22 @@
 import { ignoreReasons } from '../../../api/api-error.ts';
-import { listVolumeParts } from '../../../api/capture/with-volumes.ts';
+import { listCapturedVolumes } from '../../../api/capture/with-volumes.ts';
 import { describeMissingFeature, lacksFeature } from '../../../api/cluster/features.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { profiles, clusters } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
-import { expandPresent, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { clusterName } from '../../../api/names.ts';
-import { plainLine } from '../../../base/plain-line.ts';
+import { sanitizeLine } from '../../../base/sanitize-line.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
 
 /** Expands the instance with those of its profiles that the user may list. */
-export async function readExpanded(
+export async function readExpandedInstance(
   connection: ClusterConnection,
   instance: Instance,
 ): Promise<ExpandedInstance> {
   const known = await listIfAllowed(connection, profiles, connection.namespace);
-  return expandPresent(instance, (name) => known?.find(({ metadata }) => metadata.name === name));
+  return expandWithExistingProfiles(instance, (name) => known?.find(({ metadata }) => metadata.name === name));
 }
 
 /** Returns a description of each attached volume, such as `data at /srv`. */
@@ -35,15 +35,15 @@ export async function reportVolumes(
   fate: string,
   exceptIn?: Snapshot,
 ): Promise<void> {
-  const expanded = await readExpanded(connection, instance);
-  const included = new Set(listVolumeParts(exceptIn).map(({ name }) => name));
+  const expanded = await readExpandedInstance(connection, instance);
+  const included = new Set(listCapturedVolumes(exceptIn).map(({ name }) => name));
   const devices = new Map([...expanded.devices].filter(([, { disk }]) => !included.has(disk?.volume ?? '')));
   for (const volume of describeVolumes({ ...expanded, devices }))
-    console.error(`note: volume ${plainLine(volume)} ${fate}`);
+    console.error(`note: volume ${sanitizeLine(volume)} ${fate}`);
 }
 
 /** A member of the previous release would ignore the option. A user who may not read the Cluster relies on admission. */
-export async function requireWithVolumes(
+export async function requireWithVolumesFeature(
   { clusterApi, signal }: ClusterConnection,
   command: string,
 ): Promise<void> {

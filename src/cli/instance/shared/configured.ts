@@ -2,13 +2,13 @@ import type { Profile, ProfileSpec } from '../../../api/generated/profile.ts';
 import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { nameKnown } from '../../../base/name-known.ts';
+import { suggestValidValues } from '../../../base/suggest-valid-values.ts';
 import { reportChangeBlocker } from './find-change-blocker.ts';
 import { getInstance } from './instance-access.ts';
-import { warnOfGit } from './warn-of-git.ts';
+import { warnIfManagedByGit } from './warn-if-managed-by-git.ts';
 
 /** Instances and profiles have the same settings and devices, so the same commands serve both. */
-export interface Configured {
+export interface InstanceOrProfile {
   readonly connection: ClusterConnection;
   readonly name: string;
   /** The command prefix, for hints. */
@@ -18,17 +18,17 @@ export interface Configured {
   readonly change: (spec: object) => Promise<void>;
 }
 
-export type ConfiguredKind = 'instance' | 'profile';
+export type InstanceOrProfileKind = 'instance' | 'profile';
 
-export async function openConfigured(
+export async function openInstanceOrProfile(
   connection: ClusterConnection,
-  kind: ConfiguredKind,
+  kind: InstanceOrProfileKind,
   name: string,
-): Promise<Configured> {
+): Promise<InstanceOrProfile> {
   const { clusterApi, namespace, signal } = connection;
   if (kind === 'profile') {
     const change = async (spec: object): Promise<void> => {
-      warnOfGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
+      warnIfManagedByGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
     };
     return {
       connection,
@@ -40,7 +40,7 @@ export async function openConfigured(
   }
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
-    warnOfGit(changed, 'changed');
+    warnIfManagedByGit(changed, 'changed');
     await reportChangeBlocker(connection, changed);
   };
   return {
@@ -61,6 +61,6 @@ export async function getProfile(
   const names = (await clusterApi.list(profiles, { namespace }, signal)).items.map(
     ({ metadata }) => metadata.name,
   );
-  const known = names.length === 0 ? 'create one with "muster profile create"' : nameKnown(name, names);
+  const known = names.length === 0 ? 'create one with "muster profile create"' : suggestValidValues(name, names);
   throw new UsageError(`profile "${name}" does not exist in namespace ${namespace}; ${known}`);
 }

@@ -2,20 +2,20 @@ import { findCondition, degradedCondition } from '../../../api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { describeHealed } from '../../../api/healing/describe-healed.ts';
-import { findClaim } from '../../../api/instance/claim.ts';
+import { describeDiskAfterHealing } from '../../../api/healing/describe-disk-after-healing.ts';
+import { findDisruptionClaim } from '../../../api/instance/claim.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
-import { findDeferred, classifyProgress } from '../../../api/instance/instance-progress.ts';
+import { findDeferredChangeMessage, classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
-import { plainLine } from '../../../base/plain-line.ts';
+import { sanitizeLine } from '../../../base/sanitize-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
-import { findDueRequests } from '../../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
 
 /** Shows the fields of `lxc info` in the same order, and what the instance is waiting for, if anything. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
   const progress = classifyProgress(instance);
-  const claim = findClaim(instance);
+  const claim = findDisruptionClaim(instance);
   const deadline = status?.claim?.deadline;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['Name', metadata.name],
@@ -33,7 +33,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
     ['Disk', space && `${humanizeBytes(space.usedBytes)} of ${humanizeBytes(space.sizeBytes)} used`],
     ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
-    ...Object.keys(findDueRequests(instance)).map(
+    ...Object.keys(findPendingDiskRequests(instance)).map(
       (desired) =>
         [
           'Due',
@@ -41,7 +41,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
         ] as const,
     ),
     ['Operation', status?.operation?.name],
-    ['Changed', findDeferred(instance)],
+    ['Changed', findDeferredChangeMessage(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],
     [
@@ -52,7 +52,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ['Degraded', findCondition(status, degradedCondition)?.message],
   ];
   return lines
-    .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))
+    .map(([title, value]) => (value === undefined ? '' : `${title}: ${sanitizeLine(value)}\n`))
     .join('');
 }
 
@@ -63,6 +63,6 @@ function describeHealing({ status }: Instance): readonly (readonly [string, stri
   return [
     ['Standby', fresh?.message],
     ['Healable', healable && `${healable.status === 'True' ? 'yes' : 'no'}, ${healable.message}`],
-    ['Healed', healed && `${healed.at}, ${describeHealed(healed)}`],
+    ['Healed', healed && `${healed.at}, ${describeDiskAfterHealing(healed)}`],
   ];
 }

@@ -3,11 +3,11 @@ import type { InstanceDevice } from '../../../api/generated/instance.ts';
 
 export type NamedDevice = readonly [name: string, InstanceDevice];
 
-export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80, with ports up to 65535';
-export const volumeForm = 'VOLUME:/PATH[:ro] or /DIRECTORY:/PATH[:ro], such as data:/data';
+export const publishFlagSyntax = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80, with ports up to 65535';
+export const volumeFlagSyntax = 'VOLUME:/PATH[:ro] or /DIRECTORY:/PATH[:ro], such as data:/data';
 
-/** Parses a port in Docker's publish syntax. Returns undefined if it does not match `publishForm`. */
-export function readPublish(text: string): NamedDevice | undefined {
+/** Parses a port in Docker's publish syntax. Returns undefined if it does not match `publishFlagSyntax`. */
+export function parsePublishFlag(text: string): NamedDevice | undefined {
   const [, address = '0.0.0.0', outside, inside = '', protocol = 'tcp'] =
     /^(?:([\d.]+|\[[\da-f:]+\]):)?(\d+(?:-\d+)?):(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (outside === undefined) return undefined;
@@ -18,7 +18,7 @@ export function readPublish(text: string): NamedDevice | undefined {
   return [name, { type: 'proxy', proxy }];
 }
 
-/** Parses a volume or directory in Docker's mount syntax. Returns undefined if it does not match `volumeForm`. */
+/** Parses a volume or directory in Docker's mount syntax. Returns undefined if it does not match `volumeFlagSyntax`. */
 export function readMount(text: string): NamedDevice | undefined {
   const [, source, path = '', access] =
     /^(\/[^:]*|\w[\w.-]*):(\/[^:]*[^:/])\/?(?::(ro|rw))?$/.exec(text) ?? [];

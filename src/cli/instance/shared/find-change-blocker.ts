@@ -1,7 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { evaluateChange } from '../../../api/instance/instance-progress.ts';
+import { evaluateChangeProgress } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
 /** The wait is short, because the change is stored either way: the user need not wait for a slow or offline member. */
@@ -16,7 +16,7 @@ export async function findChangeBlocker(
   const endMs = performance.now() + waitMs;
   const { blocker } = await watchUntil(connection, instances, metadata, (instance) => {
     if (instance === undefined) return { blocker: undefined };
-    const progress = evaluateChange(instance);
+    const progress = evaluateChangeProgress(instance);
     if (progress.kind === 'done') return { blocker: progress.lacks };
     return performance.now() > endMs ? { blocker: progress.message } : undefined;
   });

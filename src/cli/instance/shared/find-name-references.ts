@@ -1,5 +1,5 @@
 import { clusters } from '../../../api/generated/resources.ts';
-import { namesInstance } from '../../../api/instance/host-access.ts';
+import { entriesMatchInstance } from '../../../api/instance/host-access.ts';
 import { findReferences, listFields, listReferringKinds } from '../../../api/references/find-references.ts';
 import type { ReferenceField } from '../../../api/references/reference-field.ts';
 import { asObject, asTexts } from '../../../base/json-object.ts';
@@ -25,8 +25,8 @@ export async function findNameReferences(
         ? [`${said}, and will apply to a new instance of that name`]
         : [];
     const isLost = (list: readonly string[]): boolean =>
-      namesInstance(list, { namespace, name: from }) &&
-      !namesInstance(list, { namespace: toNamespace, name: to });
+      entriesMatchInstance(list, { namespace, name: from }) &&
+      !entriesMatchInstance(list, { namespace: toNamespace, name: to });
     return lists.some(isLost)
       ? [`${said} and does not follow the ${isRename ? 'rename' : 'move'}; add ${toNamespace}/${to} there`]
       : [];

@@ -2,19 +2,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { bootSettings } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { profiles } from '../../../api/generated/resources.ts';
-import type { BootOf } from '../../../api/instance/boot-sequence.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import type { GetBootSettings } from '../../../api/instance/boot-sequence.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import { listIfAllowed } from './require-existing.ts';
-import { afterDependencies, indexDependencies } from '../../../api/instance/dependencies.ts';
+import { withDependencyBootPriority, indexDependencies } from '../../../api/instance/dependencies.ts';
 
 type Act = (instance: Instance) => Promise<void>;
 
 export interface BootRun {
   readonly direction: 'start' | 'stop';
   readonly act: Act;
-  readonly bootOf: BootOf;
+  readonly bootOf: GetBootSettings;
   readonly pause: (seconds: number, after: Instance) => Promise<void>;
 }
 
@@ -32,8 +32,8 @@ export async function inBootOrder(
     direction,
     act,
     bootOf: isOrdered
-      ? afterDependencies(
-          (instance) => bootSettings(expandPresent(instance, getProfile).boot),
+      ? withDependencyBootPriority(
+          (instance) => bootSettings(expandWithExistingProfiles(instance, getProfile).boot),
           indexDependencies(found),
         )
       : () => bootSettings({}),

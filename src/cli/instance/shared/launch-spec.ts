@@ -2,7 +2,7 @@ import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../../a
 import { translateDevice } from '../../../lxd/translate-device.ts';
 import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { publishForm, readMount, readPublish, toName, volumeForm, type NamedDevice } from './docker-words.ts';
+import { publishFlagSyntax, readMount, parsePublishFlag, toName, volumeFlagSyntax, type NamedDevice } from './docker-words.ts';
 import { configPatchFor } from '../../../lxd/instance-settings.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 
@@ -32,7 +32,7 @@ export interface LaunchOptions {
 }
 
 /** Adds the profiles and the type from standard input, unless flags name them. */
-export function withInput(flags: LaunchOptions, { profiles, type }: InstanceSpec): LaunchOptions {
+export function withStdinOptions(flags: LaunchOptions, { profiles, type }: InstanceSpec): LaunchOptions {
   const namesProfiles = profiles !== undefined && namedProfiles(flags) === undefined;
   return {
     ...flags,
@@ -84,14 +84,14 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchOptions): readon
   const refuse = (flag: string, text: string, form: string): never => {
     throw new UsageError(`${flag} "${text}": write ${form}`);
   };
-  const mounts = volume.map((text) => readMount(text) ?? refuse('--volume', text, volumeForm));
+  const mounts = volume.map((text) => readMount(text) ?? refuse('--volume', text, volumeFlagSyntax));
   const words = new Set(volume.flatMap((text) => /^[^/:]+/.exec(text) ?? []));
   for (const [name, same] of Map.groupBy(words, toName))
     if (same.length > 1)
       throw new UsageError(
         `--volume: ${same.join(' and ')} would all be the same volume, ${name}; rename one`,
       );
-  return [...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)), ...mounts];
+  return [...publish.map((text) => parsePublishFlag(text) ?? refuse('--publish', text, publishFlagSyntax)), ...mounts];
 }
 
 /** Returns undefined for the default profiles. */

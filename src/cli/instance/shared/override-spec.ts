@@ -1,7 +1,7 @@
 import type { InstanceDevice, InstanceSpec } from '../../../api/generated/instance.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
 import { networks, profiles } from '../../../api/generated/resources.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -48,7 +48,7 @@ export function overrideSpec(
   const values = [...readKeyValues(config)].map(([key, value]) => [key, value || undefined] as const);
   const spec = patchSpec(original, configPatchFor(new Map(values)));
   if (profile.length > 0) spec.profiles = [...profile];
-  const inherited = expandPresent({ spec }, getProfile).devices;
+  const inherited = expandWithExistingProfiles({ spec }, getProfile).devices;
   const nics = new Map(network === undefined ? [] : connectTo(network, inherited));
   const changed = readDevices({ device }, (name) => nics.get(name) ?? inherited.get(name));
   for (const [name, { disk }] of changed) {

@@ -1,6 +1,6 @@
 import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { nameKnown } from '../../../base/name-known.ts';
+import { suggestValidValues } from '../../../base/suggest-valid-values.ts';
 import { containsSubnet } from '../../../base/net/subnets.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { configChangeFor, readConfigKey } from '../../../lxd/instance-settings.ts';
@@ -37,7 +37,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
   const choices = fixedValues.get(key.toLowerCase());
   const wrong = values.find((value) => choices?.includes(value.toLowerCase()) === false);
   if (wrong !== undefined)
-    throw new UsageError(`${key} cannot be "${wrong}"; ${nameKnown(wrong, choices ?? [])}`);
+    throw new UsageError(`${key} cannot be "${wrong}"; ${suggestValidValues(wrong, choices ?? [])}`);
   if (test !== undefined) return (instance) => values.some((value) => test(instance, value));
   if (!key.includes('.'))
     throw new UsageError(

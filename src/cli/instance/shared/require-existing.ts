@@ -8,7 +8,7 @@ import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 
 /** Names that the user typed, with the kind that they should have: `['profile', profiles, ['web']]`. */
-export type Named = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
+export type NamesOfKind = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
 
 const remoteHint = 'for a remote image, write images:debian/13 or docker:nginx';
 
@@ -19,7 +19,7 @@ const remoteHint = 'for a remote image, write images:debian/13 or docker:nginx';
 export async function requireExisting(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   namespace: string,
-  wanted: readonly Named[],
+  wanted: readonly NamesOfKind[],
 ): Promise<void> {
   for (const [what, resource, names] of wanted.filter(([, , some]) => some.length > 0)) {
     const found = await listIfAllowed(connection, resource, namespace);

@@ -4,9 +4,9 @@ import { buildRunPatch } from '../../../api/instance/run-patch.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import {
-  findUnresolved,
-  evaluateFrozen,
-  evaluateRunning,
+  findSpecRejection,
+  evaluateFreezeProgress,
+  evaluateStartStopProgress,
   evaluateStopBegun,
 } from '../../../api/instance/instance-progress.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -38,7 +38,7 @@ export async function freeze(connection: Connection, instance: Instance, { wait 
   const { name, namespace = '' } = instance.metadata;
   await clusterApi.mergePatch(instances, { namespace, name }, { spec: { frozen: true } }, {}, signal);
   if (wait !== false)
-    await waitForInstance(connection, instance, { evaluate: evaluateFrozen, done: 'is frozen' });
+    await waitForInstance(connection, instance, { evaluate: evaluateFreezeProgress, done: 'is frozen' });
 }
 
 export async function restart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
@@ -52,7 +52,7 @@ export async function restart(connection: Connection, instance: Instance, flags:
   const restarted = await retryDuringElection(() =>
     connection.clusterApi.get(instances, instance.metadata, connection.signal),
   );
-  const progress = restarted && evaluateRunning(restarted, true);
+  const progress = restarted && evaluateStartStopProgress(restarted, true);
   if (progress?.kind === 'done' && progress.lacks !== undefined)
     console.error(`${instance.metadata.name} runs, but: ${progress.lacks}`);
 }
@@ -78,7 +78,7 @@ async function stopAndStart(connection: Connection, instance: Instance, flags: S
 }
 
 function requireResolved(instance: Instance): void {
-  const problem = findUnresolved(instance);
+  const problem = findSpecRejection(instance);
   if (problem === undefined) return;
   throw new UsageError(
     `${instance.metadata.name} was not restarted, because it might not start again: ${problem}; pass --force to kill it and try anyway`,
@@ -102,7 +102,7 @@ async function writeRunning(
 
 async function waitUntilRunning(connection: Connection, instance: Instance, running: boolean): Promise<void> {
   const left = await waitForInstance(connection, instance, {
-    evaluate: (current) => evaluateRunning(current, running),
+    evaluate: (current) => evaluateStartStopProgress(current, running),
     done: running ? 'runs' : 'is stopped',
   });
   if (left === undefined && (running || instance.spec.ephemeral !== true))

@@ -5,11 +5,11 @@ import { snapshots } from '../../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
-import { nameSource } from '../../../api/storage/snapshot-source.ts';
+import { describeSnapshotSource } from '../../../api/storage/snapshot-source.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { noteContinuing } from '../../shared/interrupt-note.ts';
+import { noteWorkContinuesOnInterrupt } from '../../shared/interrupt-note.ts';
 import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 
@@ -43,7 +43,7 @@ export async function getSnapshot(
     kind: source.kind === 'StorageVolume' ? source.kind : 'Instance',
     name: source.metadata.name,
   };
-  throw new UsageError(`${nameSource(of)} has no snapshot "${snapshot}"; available: ${names}`);
+  throw new UsageError(`${describeSnapshotSource(of)} has no snapshot "${snapshot}"; available: ${names}`);
 }
 
 /** Waits until the snapshot is taken. */
@@ -53,7 +53,7 @@ export async function waitForSnapshot(
 ): Promise<Snapshot> {
   const { name, uid } = created.metadata;
   const startMs = performance.now();
-  using _ = noteContinuing(
+  using _ = noteWorkContinuesOnInterrupt(
     'the snapshot',
     `kubectl delete snapshot -n ${created.metadata.namespace ?? ''} ${name}`,
   );

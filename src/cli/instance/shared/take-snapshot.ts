@@ -8,7 +8,7 @@ import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { createObject } from '../../shared/create-object.ts';
 import { waitForSnapshot } from './snapshot-access.ts';
 
-export interface SnapshotOrder {
+export interface SnapshotRequest {
   readonly of: SnapshotOf;
   /** The name of the Snapshot object. */
   readonly name: string;
@@ -21,7 +21,7 @@ export interface SnapshotOrder {
 /** Creates a Snapshot, and waits until the snapshot has been taken. */
 export async function takeSnapshotOf(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
-  { of, name, expiry, stateful, withVolumes }: SnapshotOrder,
+  { of, name, expiry, stateful, withVolumes }: SnapshotRequest,
 ): Promise<Snapshot> {
   const endMs = expiry === undefined ? undefined : addDuration(systemClock.now(), expiry);
   const spec = {

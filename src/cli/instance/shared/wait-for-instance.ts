@@ -1,8 +1,8 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { isWorthShowing, openProgressLine, hasBytes } from '../../shared/progress-line.ts';
-import { findUnplaced, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
+import { isWorthShowing, openProgressLine, mentionsByteCount } from '../../shared/progress-line.ts';
+import { findPlacementFailure, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
 const timeoutMs = 120_000;
@@ -14,7 +14,7 @@ const placementTimeoutMs = 10_000;
 /** The limit for the whole command. It exceeds the waits, so that the command can report what it was waiting for. */
 export const instanceCommandMs = 2 * timeoutMs + 30_000;
 
-export interface Awaited {
+export interface AwaitedInstanceState {
   readonly evaluate: (instance: Instance) => Progress;
   /** The awaited state, for messages, such as "is stopped". */
   readonly done: string;
@@ -24,7 +24,7 @@ export interface Awaited {
 export async function waitForInstance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   { metadata }: Instance,
-  { evaluate, done }: Awaited,
+  { evaluate, done }: AwaitedInstanceState,
 ): Promise<Instance | undefined> {
   const { name, uid } = metadata;
   let endMs = performance.now() + timeoutMs;
@@ -47,7 +47,7 @@ export async function waitForInstance(
     // Work that reports its progress may take any time, as long as it advances.
     if (isNews && isCopying(instance)) endMs = nowMs + timeoutMs;
     if (nowMs > endMs) throw explainTimeout(name, message);
-    if (isWorthShowing(nowMs - last.sinceMs) || hasBytes(message)) line.show(`${name}: ${message}`);
+    if (isWorthShowing(nowMs - last.sinceMs) || mentionsByteCount(message)) line.show(`${name}: ${message}`);
     return undefined;
   });
   return found;
@@ -80,7 +80,7 @@ function refuseToWait(
 
 function refuseUnplaced(instance: Instance): void {
   const { name } = instance.metadata;
-  const message = findUnplaced(instance);
+  const message = findPlacementFailure(instance);
   if (message === undefined) return;
   throw new Error(
     `${name}: ${message}; it continues once a suitable member is available, or cancel with "muster delete ${name}"`,

@@ -32,11 +32,11 @@ export interface JoinVerdict {
   readonly refusal?: string;
 }
 
-export function encodeQuestion(): Buffer {
+export function encodeDiscoveryQuery(): Buffer {
   return Buffer.from(JSON.stringify({ protocol }));
 }
 
-export function isQuestion(datagram: Buffer): boolean {
+export function isDiscoveryQuery(datagram: Buffer): boolean {
   return parse(datagram) !== undefined;
 }
 

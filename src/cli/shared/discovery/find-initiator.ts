@@ -9,19 +9,19 @@ import { UsageError } from '../../../base/usage-error.ts';
 import {
   discoveryGroup,
   discoveryPort,
-  encodeQuestion,
+  encodeDiscoveryQuery,
   parseAnnouncement,
   type Announcement,
   type JoinIntent,
   readLine,
 } from './discovery-protocol.ts';
-import { createSeal } from './seal.ts';
+import { createSessionCipher } from './seal.ts';
 
 export interface FoundInitiator extends Announcement {
   readonly address: string;
 }
 
-export interface LookUp {
+export interface FindInitiatorOptions {
   /** The address of the interface to search on. */
   readonly host: string;
   /** Query only this address, for networks without multicast. */
@@ -33,7 +33,7 @@ const askEveryMs = 1_000;
 const connectMs = 10_000;
 
 /** Queries the local network until an initiator answers, and returns the first. The answer is not yet authenticated. */
-export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookUp): Promise<FoundInitiator> {
+export async function findInitiator({ host, initiatorAddress, timeoutMs }: FindInitiatorOptions): Promise<FoundInitiator> {
   const target = initiatorAddress ?? discoveryGroup;
   const socket = createSocket({ type: isIPv4(target) ? 'udp4' : 'udp6', reuseAddr: true });
   const { promise, resolve, reject } = Promise.withResolvers<FoundInitiator>();
@@ -60,7 +60,7 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
   const targets = initiatorAddress === undefined ? [target, ...findBroadcast(host)] : [target];
   const state = { cancelNext: (): void => undefined };
   const ask = (): void => {
-    for (const one of targets) socket.send(encodeQuestion(), discoveryPort, one, () => undefined);
+    for (const one of targets) socket.send(encodeDiscoveryQuery(), discoveryPort, one, () => undefined);
     state.cancelNext = systemClock.after(askEveryMs, ask);
   };
   const cancelGiveUp = systemClock.after(timeoutMs, () => {
@@ -91,7 +91,7 @@ export async function askForToken(
   initiator: FoundInitiator,
   { passphrase, name, address, timeoutMs }: AskForToken,
 ): Promise<string> {
-  const seal = await createSeal(passphrase, initiator.sessionId);
+  const seal = await createSessionCipher(passphrase, initiator.sessionId);
   const nonce = randomBytes(16).toString('hex');
   const intent: JoinIntent = { nonce, name, address };
   const socket = connect({ host: initiator.address, port: initiator.port });

@@ -4,7 +4,7 @@ import { scrypt } from '../../../base/scrypt.ts';
 export type Direction = 'to-initiator' | 'to-joiner';
 
 /** Encrypts and authenticates messages with a session's passphrase. */
-export interface Seal {
+export interface SessionCipher {
   close(direction: Direction, message: object): string;
   /** Returns undefined if the passphrase or the direction differs. */
   open(direction: Direction, sealed: string): Readonly<Record<string, unknown>> | undefined;
@@ -18,7 +18,7 @@ const tagBytes = 16;
 const cost = { N: 32_768, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
 /** The session's id is the salt, so that work on cracking one session does not help with another. */
-export async function createSeal(passphrase: string, sessionId: string): Promise<Seal> {
+export async function createSessionCipher(passphrase: string, sessionId: string): Promise<SessionCipher> {
   const secret = await derive(passphrase, `muster discovery 1 ${sessionId}`);
   const keyFor = (direction: Direction): Buffer =>
     Buffer.from(hkdfSync('sha256', secret, '', direction, keyBytes));

@@ -9,12 +9,12 @@ import {
   discoveryGroup,
   discoveryPort,
   encodeAnnouncement,
-  isQuestion,
+  isDiscoveryQuery,
   type JoinIntent,
   type JoinVerdict,
   readLine,
 } from './discovery-protocol.ts';
-import { createSeal, type Seal } from './seal.ts';
+import { createSessionCipher, type SessionCipher } from './seal.ts';
 
 export interface TrustSessionOptions {
   readonly passphrase: string;
@@ -38,7 +38,7 @@ const maxConnections = 16;
  */
 export async function runTrustSession(options: TrustSessionOptions, signal: AbortSignal): Promise<void> {
   const sessionId = randomBytes(16).toString('hex');
-  const seal = await createSeal(options.passphrase, sessionId);
+  const seal = await createSessionCipher(options.passphrase, sessionId);
   const failed = Promise.withResolvers<never>();
   const guesses = { count: 0 };
   const onWrong = (from: string): void => {
@@ -94,7 +94,7 @@ async function announce({ name, host }: TrustSessionOptions, sessionId: string):
   // The joining host repeats its query if an answer is lost.
   socket.on('error', () => undefined);
   socket.on('message', (datagram, from) => {
-    if (isQuestion(datagram)) socket.send(announcement, from.port, from.address);
+    if (isDiscoveryQuery(datagram)) socket.send(announcement, from.port, from.address);
   });
   socket.bind(discoveryPort);
   await once(socket, 'listening');
@@ -104,7 +104,7 @@ async function announce({ name, host }: TrustSessionOptions, sessionId: string):
 }
 
 interface Serving extends TrustSessionOptions {
-  readonly seal: Seal;
+  readonly seal: SessionCipher;
   readonly onWrong: (from: string) => void;
 }
 

@@ -6,7 +6,7 @@ import { parseDocument } from '../../../documents/parse-yaml.ts';
 import { readStandardInput, standardInput } from '../../../documents/read-text.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatError } from '../format-error.ts';
-import { warnOfGit } from '../../instance/shared/warn-of-git.ts';
+import { warnIfManagedByGit } from '../../instance/shared/warn-if-managed-by-git.ts';
 import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { formatYaml } from '../yaml.ts';
 import { printNote, readInput, type Input, type InputOptions } from './read-input.ts';
@@ -28,7 +28,7 @@ export async function editObject<Spec extends object>(
       return;
     }
     const read = await readInput(connection, resource, { ...options, input, stored: spec, whenBoth });
-    warnOfGit(await read.write(() => replace(connection, resource, stored, read)), 'changed');
+    warnIfManagedByGit(await read.write(() => replace(connection, resource, stored, read)), 'changed');
     console.error(`${title} changed.`);
   };
   if (process.stdin.isTTY) await editInEditor(title, formatYaml(spec), (input) => save(input, 'spec'));

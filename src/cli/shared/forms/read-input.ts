@@ -2,11 +2,11 @@ import { isApiError } from '../../../api/api-error.ts';
 import { networks, profiles, storagePools } from '../../../api/generated/resources.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
-import { plainLine } from '../../../base/plain-line.ts';
+import { sanitizeLine } from '../../../base/sanitize-line.ts';
 import { formatDiagnostic } from '../../../documents/document-error.ts';
 import type { YamlNode } from '../../../documents/node.ts';
 import type { Schema } from '../../../documents/to-json.ts';
-import type { LxdForm, Site } from '../../../lxd/forms/lxd-form.ts';
+import type { LxdForm, TranslationContext } from '../../../lxd/forms/lxd-form.ts';
 import { readDocument } from '../../../lxd/forms/read-document.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
@@ -21,7 +21,7 @@ export interface InputOptions<Spec> extends InputFlags {
   readonly form?: LxdForm<Spec> | undefined;
   /** The spec that LXD's form is applied to. It is the result if there is no input. */
   readonly stored: Spec;
-  readonly site?: Omit<Site, 'note'> | undefined;
+  readonly site?: Omit<TranslationContext, 'note'> | undefined;
   readonly whenBoth?: 'lxd' | 'spec';
 }
 
@@ -55,7 +55,7 @@ export async function readInput<Spec extends object>(
   if (input === undefined) return { spec: stored, given: {}, metadata: {}, write: (send) => send() };
   const [schema, known] = await Promise.all([
     readSchema(connection, resource),
-    form?.fields.includes('devices') === true ? readSite(connection) : {},
+    form?.fields.includes('devices') === true ? listReferenceableObjects(connection) : {},
   ]);
   const notes = new Set<string>();
   const options = { stored, whenBoth, site: { ...known, ...site, note: (text: string) => notes.add(text) } };
@@ -77,7 +77,7 @@ export async function readInput<Spec extends object>(
 }
 
 /** Lists what devices and instances can refer to. */
-export async function readSite(connection: ClusterConnection): Promise<Omit<Site, 'note'>> {
+export async function listReferenceableObjects(connection: ClusterConnection): Promise<Omit<TranslationContext, 'note'>> {
   const [lans, pools, shared] = await Promise.all([
     listIfAllowed(connection, networks, ''),
     listIfAllowed(connection, storagePools, ''),
@@ -91,7 +91,7 @@ export async function readSite(connection: ClusterConnection): Promise<Omit<Site
 }
 
 export function printNote(text: string): void {
-  console.error(`note: ${plainLine(text)}`);
+  console.error(`note: ${sanitizeLine(text)}`);
 }
 
 /** Returns the schema of a kind's whole object from the cluster's OpenAPI document, which every user may read. */

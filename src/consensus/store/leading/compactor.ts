@@ -2,10 +2,10 @@ import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { alignTimer } from '../../../base/align-timer.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { weigh, type History } from '../state/history.ts';
+import { retainedBytesOf, type History } from '../state/history.ts';
 import type { LogTable } from './log-table.ts';
 import type { Sequencer } from './sequencer.ts';
-import { Sweep } from './sweep.ts';
+import { CompactionSweep } from './sweep.ts';
 import type { StoreState } from '../state/store-state.ts';
 
 export interface CompactionLimits {
@@ -52,11 +52,11 @@ export interface CompactorOptions {
 /** Runs on the leading member for as long as its term lasts. */
 export async function runCompactor(options: CompactorOptions, signal: AbortSignal): Promise<void> {
   const { clock, state, limits, logger } = options;
-  const superseded = new Superseded(limits);
+  const superseded = new SupersededRowCounter(limits);
   for (;;) {
     try {
       await clock.sleep(alignTimer(clock, limits.intervalMs), signal);
-      const target = planFloor(state.history, state.revision, clock.monotonicMs(), limits);
+      const target = planCompactionFloor(state.history, state.revision, clock.monotonicMs(), limits);
       if (target > state.compactedRevision) {
         superseded.count(state.history, target, clock.monotonicMs());
         await moveFloor(target, options);
@@ -81,7 +81,7 @@ async function moveFloor(target: number, options: CompactorOptions): Promise<voi
 }
 
 async function sweep({ log, state, sequencer }: CompactorOptions, signal: AbortSignal): Promise<void> {
-  const sweeping = new Sweep(log, state);
+  const sweeping = new CompactionSweep(log, state);
   do await sequencer.runBetweenBatches(() => sweeping.step());
   while (sweeping.hasMore && !signal.aborted);
 }
@@ -92,7 +92,7 @@ interface Amount {
 }
 
 /** Counts the log rows that no revision needs any more. A new leader starts without a count, so it always sweeps once. */
-export class Superseded {
+export class SupersededRowCounter {
   readonly #limits: CompactionLimits;
   #rows = 0;
   #bytes = 0;
@@ -110,7 +110,7 @@ export class Superseded {
       for (const { entry, previous } of record.changes) {
         this.#rows += (previous === undefined ? 0 : 1) + (entry === undefined ? 1 : 0);
       }
-      this.#bytes += weigh(record);
+      this.#bytes += retainedBytesOf(record);
     }
     if (this.#rows > 0) this.#sinceMs ??= nowMs;
   }
@@ -135,7 +135,7 @@ export class Superseded {
 }
 
 /** Returns the highest compaction floor that the limits allow, which is the current floor if nothing can be dropped. */
-export function planFloor(
+export function planCompactionFloor(
   history: History,
   revision: number,
   nowMs: number,
@@ -151,7 +151,7 @@ export function planFloor(
     // Always keep the newest row, because the next term reads the last revision from it.
     if (record.revision > revision - Math.max(1, least) || !(isOld || isTooMuch)) break;
     floor = record.revision;
-    bytes -= weigh(record);
+    bytes -= retainedBytesOf(record);
   }
   return floor;
 }

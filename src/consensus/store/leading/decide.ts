@@ -2,13 +2,13 @@ import type { CommittedRevision } from '../state/store-state.ts';
 import type { CommitResult, StoredEntry, Transaction } from '../store.ts';
 
 /** The pending changes of the batch under construction, on top of the committed state. */
-export interface Draft {
+export interface PendingBatch {
   revision: number;
   /** Revision of the last write of each key that the batch touches; 0 when deleted. */
   readonly touched: Map<string, number>;
 }
 
-export interface Decision {
+export interface TransactionDecision {
   readonly result: CommitResult;
   /** The rows to write. Absent if nothing changes. */
   readonly write?: CommittedRevision;
@@ -16,7 +16,7 @@ export interface Decision {
   readonly isRepeat?: true;
 }
 
-export function startDraft(revision: number): Draft {
+export function startPendingBatch(revision: number): PendingBatch {
   return { revision, touched: new Map() };
 }
 
@@ -24,12 +24,12 @@ export function startDraft(revision: number): Draft {
  * Decides a transaction against the state plus the earlier transactions of its batch, and records its effect in the batch's
  * pending changes. The result is valid only once the batch is committed.
  */
-export function decide(
+export function evaluateTransaction(
   transaction: Transaction,
   transactionId: string,
-  draft: Draft,
+  draft: PendingBatch,
   read: (key: string) => StoredEntry | undefined,
-): Decision {
+): TransactionDecision {
   const revisionOf = (key: string): number => draft.touched.get(key) ?? read(key)?.revision ?? 0;
   for (const { key, revision } of transaction.conditions) {
     const held = revisionOf(key);

@@ -9,7 +9,7 @@ import type { TargetHolder } from '../commit-target.ts';
 import type { CompactionLimits } from './compactor.ts';
 import { LeadingTerm } from './leading-term.ts';
 import type { FindRefusal } from './sequencer.ts';
-import { StuckNode } from './stuck-node.ts';
+import { StuckNodeDetector } from './stuck-node-detector.ts';
 import type { StoreState } from '../state/store-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
 
@@ -71,11 +71,11 @@ export class LeadershipManager {
   #leaderlessSinceMs: number | undefined;
   #lookers: (() => void)[] = [];
   #running: Promise<void> | undefined;
-  readonly #stuck: StuckNode;
+  readonly #stuck: StuckNodeDetector;
 
   constructor(options: LeadershipManagerOptions) {
     this.#options = options;
-    this.#stuck = new StuckNode(options.clock);
+    this.#stuck = new StuckNodeDetector(options.clock);
   }
 
   /** The running term; undefined while this member does not lead. */

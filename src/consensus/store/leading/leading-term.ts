@@ -12,7 +12,7 @@ import { Sequencer, type FindRefusal } from './sequencer.ts';
 import type { StoreState } from '../state/store-state.ts';
 import type { CommitResult, Transaction } from '../store.ts';
 import type { StoreCounters } from '../store-counters.ts';
-import { takeOver } from './take-over.ts';
+import { startLeaderTerm } from './start-leader-term.ts';
 
 export interface LeadingTermOptions {
   readonly self: { readonly name: string };
@@ -86,7 +86,7 @@ export class LeadingTerm implements CommitTarget {
       // Some SQLite builds overwrite deleted content with zeros. Every page that compaction frees would then go through
       // Raft again, at about 1.2 MB per thousand rows.
       await database.query('PRAGMA secure_delete = OFF', [], deadline.signal);
-      const { term, provenAtMs } = await takeOver(database, options.state, options);
+      const { term, provenAtMs } = await startLeaderTerm(database, options.state, options);
       return new LeadingTerm(options, database, provenAtMs, term);
     } catch (error) {
       database.close();

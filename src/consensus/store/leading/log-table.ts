@@ -13,7 +13,7 @@ export interface LoggedKey {
 }
 
 /** Positions of the first and the last row, both inclusive. */
-export type Run = readonly [first: number, last: number];
+export type RowRange = readonly [first: number, last: number];
 
 // The positions per revision. Must exceed `operationLimit`, the maximum number of operations in one.
 const stride = 128;
@@ -109,7 +109,7 @@ export class LogTable implements TermLog {
    * Deletes the runs in one transaction, round trip and Raft entry. Each run must contain a row, because the last run's row
    * count shows whether the term is still valid.
    */
-  async remove(runs: readonly Run[]): Promise<void> {
+  async remove(runs: readonly RowRange[]): Promise<void> {
     const removals = runs.map(
       ([first, last]) => `DELETE FROM log WHERE position BETWEEN ${first} AND ${last} AND ${this.#ifTerm}`,
     );

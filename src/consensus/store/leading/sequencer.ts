@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { ConsensusError } from '../../consensus-error.ts';
-import { decide, startDraft, type Decision } from './decide.ts';
+import { evaluateTransaction, startPendingBatch, type TransactionDecision } from './decide.ts';
 import type { CommittedRevision, StoreState } from '../state/store-state.ts';
 import type { CommitResult, StoredEntry, Transaction } from '../store.ts';
 import type { StoreCounters } from '../store-counters.ts';
@@ -264,25 +264,25 @@ export class Sequencer {
     for (const reader of readers) reader.resolve(state.revision);
   }
 
-  #decideAll(batch: readonly Waiting[]): readonly Decision[] {
+  #decideAll(batch: readonly Waiting[]): readonly TransactionDecision[] {
     const { state } = this.#options;
-    const draft = startDraft(state.revision);
+    const draft = startPendingBatch(state.revision);
     const read = (key: string): StoredEntry | undefined => state.get(key);
-    const decided = new Map<string, Decision>();
+    const decided = new Map<string, TransactionDecision>();
     for (const { transaction, transactionId } of batch) {
       if (decided.has(transactionId)) continue;
       // A writer that lost the response may retry. The first outcome stands, even if it is from an earlier term.
       const revision = state.history.find(0, transactionId);
-      const decision: Decision =
+      const decision: TransactionDecision =
         revision === undefined
-          ? decide(transaction, transactionId, draft, read)
+          ? evaluateTransaction(transaction, transactionId, draft, read)
           : { result: { kind: 'committed', revision }, isRepeat: true };
       decided.set(transactionId, decision);
     }
-    return batch.map(({ transactionId }) => decided.get(transactionId) as Decision);
+    return batch.map(({ transactionId }) => decided.get(transactionId) as TransactionDecision);
   }
 
-  #count(decisions: readonly Decision[], readers: number): void {
+  #count(decisions: readonly TransactionDecision[], readers: number): void {
     const { counters } = this.#options;
     counters.provenReads += readers;
     for (const { result, isRepeat } of decisions) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { StoreState } from '../state/store-state.ts';
-import { revisionOf, type LoggedKey, type LogTable, type Run } from './log-table.ts';
+import { revisionOf, type LoggedKey, type LogTable, type RowRange } from './log-table.ts';
 
 // Writers are blocked for one step, which is about 5 ms of work plus a Raft round.
 const rowsAtOnce = 512;
@@ -12,7 +12,7 @@ const rowsAtOnce = 512;
  * because its page goes through Raft once per row. A sweep keeps the floor that it started with, so a deletion row is never
  * removed before the row that it deleted, which would otherwise reappear at the next start.
  */
-export class Sweep {
+export class CompactionSweep {
   readonly #log: LogTable;
   readonly #view: FloorView;
   #next = 0;
@@ -75,7 +75,7 @@ class FloorView {
 }
 
 /** Groups the rows for which `isGone` is true into consecutive runs. */
-function findRuns(rows: readonly LoggedKey[], isGone: (row: LoggedKey) => boolean): readonly Run[] {
+function findRuns(rows: readonly LoggedKey[], isGone: (row: LoggedKey) => boolean): readonly RowRange[] {
   const runs: [number, number][] = [];
   let open: [number, number] | undefined;
   for (const row of rows) {

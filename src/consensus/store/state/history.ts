@@ -41,7 +41,7 @@ export class History {
   append(record: RevisionRecord): void {
     this.#records.push(record);
     if (record.transactionId !== '') this.#revisions.set(record.transactionId, record.revision);
-    this.#bytes += weigh(record);
+    this.#bytes += retainedBytesOf(record);
   }
 
   /**
@@ -84,7 +84,7 @@ export class History {
   dropThrough(revision: number): void {
     while (this.#floor < revision && this.length > 0) {
       const dropped = this.#records[this.#head] as RevisionRecord;
-      this.#bytes -= weigh(dropped);
+      this.#bytes -= retainedBytesOf(dropped);
       if (this.#revisions.get(dropped.transactionId) === dropped.revision) {
         this.#revisions.delete(dropped.transactionId);
       }
@@ -103,7 +103,7 @@ export class History {
 }
 
 /** Bytes that the record keeps alive. */
-export function weigh(record: RevisionRecord): number {
+export function retainedBytesOf(record: RevisionRecord): number {
   let bytes = 0;
   for (const { key, previous } of record.changes) bytes += key.length + (previous?.value.byteLength ?? 0);
   return bytes;

@@ -1,4 +1,4 @@
-import { inOwnMemory } from '../../../base/in-own-memory.ts';
+import { toUnpooledBuffer } from '../../../base/to-unpooled-buffer.ts';
 import { endOfPrefix, SortedKeys } from './sorted-keys.ts';
 import type { Change, RangeResult, StoredEntry, WriteOperation } from '../store.ts';
 
@@ -32,7 +32,7 @@ export class KeySpace {
       if (this.#entries.delete(key)) this.#keys.delete(key);
       return { key, ...before, revision };
     }
-    const entry: StoredEntry = { key, value: inOwnMemory(operation.value), revision };
+    const entry: StoredEntry = { key, value: toUnpooledBuffer(operation.value), revision };
     this.set(entry);
     return { key, entry, ...before, revision };
   }

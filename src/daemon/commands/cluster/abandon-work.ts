@@ -8,9 +8,9 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { Operation } from '../../../api/generated/operation.ts';
 import { backupRestores, instances, operations, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
-import { findDueRequests } from '../../../api/storage/disk-requests.ts';
+import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
 import type { WriteOperation } from '../../../consensus/store/store.ts';
-import type { Revise } from './create-reviser.ts';
+import type { PlanObjectRewrites } from './create-object-rewriter.ts';
 
 const causes = {
   recovered: {
@@ -32,7 +32,7 @@ const backdateMs = 120_000;
 type Cause = keyof typeof causes;
 
 /** Fails the unfinished Operations, and withdraws the requests that members would still carry out. */
-export function abandonOperations(revise: Revise, cause: Cause, nowMs: number): readonly WriteOperation[] {
+export function abandonOperations(revise: PlanObjectRewrites, cause: Cause, nowMs: number): readonly WriteOperation[] {
   return [
     ...revise(operations, (operation) => failOperation(operation, cause, nowMs)),
     ...revise(instances, withdrawRequests),
@@ -41,7 +41,7 @@ export function abandonOperations(revise: Revise, cause: Cause, nowMs: number): 
 }
 
 /** Fails the unfinished BackupRestores. Neither resuming nor undoing one is safe, because both overwrite disks. */
-export function abandonRestores(revise: Revise, cause: Cause, nowMs: number): readonly WriteOperation[] {
+export function abandonRestores(revise: PlanObjectRewrites, cause: Cause, nowMs: number): readonly WriteOperation[] {
   return revise(backupRestores, (restore): BackupRestore => {
     if (isRestoreFinished(restore)) return restore;
     const status = { ...restore.status, phase: 'Failed' as const };
@@ -63,7 +63,7 @@ function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
     target.status ?? {};
   const hasDisk = (imageDigest ?? path) !== undefined;
   // Keep the requests of an object with `spec.hold`, because the Transfer that holds it waits for them.
-  const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findDueRequests(target) : {};
+  const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findPendingDiskRequests(target) : {};
   if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
   const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };
   return { ...target, status: { ...target.status, ...done, operation: undefined } };

@@ -10,10 +10,10 @@ import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
-import { evaluateEdit, type EditableMember, type Edited } from './member-edit.ts';
-import { foundEpochHere } from './new-epoch.ts';
-import { refuseWhenAnswered } from './recover.ts';
-import { requireLog, withStoppedMember, type StoppedMember, NoDatabaseError } from './stopped-member.ts';
+import { evaluateEdit, type EditableMember, type AcceptedMemberEdit } from './member-edit.ts';
+import { startNewClusterEpoch } from './new-epoch.ts';
+import { requireNoReachableMember } from './recover.ts';
+import { requireRaftLog, withStoppedMember, type StoppedMember, NoDatabaseError } from './stopped-member.ts';
 
 /** Changes addresses and roles while the daemon is stopped. */
 export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<void> {
@@ -44,7 +44,7 @@ export async function showCluster({ dataDir }: Pick<ConfirmedFlags, 'dataDir'>):
 /** Returns an empty log for a spare, which has no copy of the database but may still need its addresses corrected. */
 async function readLog(member: StoppedMember): Promise<LogSummary> {
   try {
-    return await requireLog(member);
+    return await requireRaftLog(member);
   } catch (error) {
     if (error instanceof NoDatabaseError) {
       return { configuration: [], lastTerm: 0, lastIndex: 0 };
@@ -80,7 +80,7 @@ async function askForEdit(
   before: readonly EditableMember[],
   log: LogSummary,
   given: string | undefined,
-): Promise<Edited | undefined> {
+): Promise<AcceptedMemberEdit | undefined> {
   let draft = formatEdit(before, log);
   for (;;) {
     draft = given ?? (await openEditor(draft, process.env));
@@ -128,11 +128,11 @@ async function changeRoles(
   yes: boolean,
 ): Promise<void> {
   const { name, id } = member.config;
-  await requireLog(member);
+  await requireRaftLog(member);
   if (members.find((one) => one.id === id)?.role !== 'voter') {
     throw new OperatorError(`change roles on a member that will be a "voter"; ${name} would not be one`);
   }
-  await refuseWhenAnswered(member);
+  await requireNoReachableMember(member);
   await confirmOrAbort(
     `${name} becomes the first member of a new epoch. Do this on ONE member only. When the others ` +
       'start, they set their\n' +
@@ -144,7 +144,7 @@ async function changeRoles(
     ...peer,
     address: addressOf.get(peer.name) ?? peer.address,
   });
-  const { epoch, setAside } = await foundEpochHere(member, edit);
+  const { epoch, setAside } = await startNewClusterEpoch(member, edit);
   report(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
   if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
 }

@@ -1,5 +1,5 @@
 import { DocumentError } from '../../../documents/document-error.ts';
-import { Fields } from '../../../documents/fields.ts';
+import { MapFieldReader } from '../../../documents/fields.ts';
 import { parseDocument } from '../../../documents/parse-yaml.ts';
 import { parseAddress } from '../../../membership/client/address.ts';
 
@@ -12,7 +12,7 @@ export interface EditableMember {
 
 const roles = ['voter', 'stand-by', 'spare'];
 
-export interface Edited {
+export interface AcceptedMemberEdit {
   readonly kind: 'edited';
   readonly members: readonly EditableMember[];
   readonly areAddressesChanged: boolean;
@@ -20,13 +20,13 @@ export interface Edited {
 }
 
 export type EditResult =
-  { readonly kind: 'refused'; readonly problem: string } | Edited | { readonly kind: 'unchanged' };
+  { readonly kind: 'refused'; readonly problem: string } | AcceptedMemberEdit | { readonly kind: 'unchanged' };
 
 /** Validates an edited list of members with LXD's rules and messages. */
 export function evaluateEdit(before: readonly EditableMember[], text: string, file: string): EditResult {
   let members: readonly EditableMember[];
   try {
-    members = readMembers(before, new Fields(parseDocument(text, file)));
+    members = readMembers(before, new MapFieldReader(parseDocument(text, file)));
   } catch (error) {
     if (!(error instanceof DocumentError)) throw error;
     return { kind: 'refused', problem: error.message };
@@ -42,7 +42,7 @@ export function evaluateEdit(before: readonly EditableMember[], text: string, fi
 }
 
 /** A member without a `role` keeps its current one. */
-function readMembers(before: readonly EditableMember[], root: Fields): readonly EditableMember[] {
+function readMembers(before: readonly EditableMember[], root: MapFieldReader): readonly EditableMember[] {
   const entries = root.list('members');
   root.finish();
   if (!root.has('members')) throw root.problem('members', 'is missing');

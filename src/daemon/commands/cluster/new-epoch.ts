@@ -6,22 +6,22 @@ import type { Peer } from '../../../consensus/membership/membership.ts';
 import { createNodeId, decodePeer, peersPrefix } from '../../../consensus/membership/peer-entry.ts';
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
 import { makeSoleVoter } from '../../../consensus/engine/helper-command.ts';
-import { markDatabase } from '../../../consensus/recovery/database-mark.ts';
+import { writeDatabaseMarker } from '../../../consensus/recovery/database-mark.ts';
 import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { quarantineDirectory } from '../../../consensus/recovery/quarantine-directory.ts';
 import { writeConfig, type MemberConfig } from '../../../membership/files/config.ts';
 import { findReleasePaths } from '../../run/paths.ts';
 import { abandonOperations, abandonRestores } from './abandon-work.ts';
-import { createReviser } from './create-reviser.ts';
-import { markUnreported, membersPrefix } from './revise-members.ts';
+import { createObjectRewriter } from './create-object-rewriter.ts';
+import { markStraysUnreported, membersPrefix } from './rewrite-restored-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
 /**
  * Recreates the cluster from this member's database: it becomes the only voter, every member gets a new id, and the others
  * replicate from it when they start. Works on a copy of the database, which replaces the original at the end.
  */
-export async function foundEpochHere(
+export async function startNewClusterEpoch(
   { dataDir, config, logger }: StoppedMember,
   edit: (peer: Peer) => Peer,
 ): Promise<{ readonly epoch: number; readonly setAside: string | undefined }> {
@@ -41,10 +41,10 @@ export async function foundEpochHere(
       { get: (key) => state.get(key), range },
       { reason: 'recovered', peers: fresh, nowMs },
     );
-    const revise = createReviser(range);
+    const revise = createObjectRewriter(range);
     await beginNewHistory([
       ...plan.operations,
-      ...markUnreported(range(membersPrefix), nowMs),
+      ...markStraysUnreported(range(membersPrefix), nowMs),
       ...abandonOperations(revise, 'recovered', nowMs),
       ...abandonRestores(revise, 'recovered', nowMs),
     ]);
@@ -60,6 +60,6 @@ export async function foundEpochHere(
   const isMoved = address === config.address ? {} : { isMoved: true as const };
   const founded: MemberConfig = { ...settled, ...isMoved, id, address, epoch };
   await writeConfig(dataDir, founded);
-  await markDatabase(dataDir.root, dataDir.database, id);
+  await writeDatabaseMarker(dataDir.root, dataDir.database, id);
   return { epoch, setAside: aside };
 }

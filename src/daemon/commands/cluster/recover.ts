@@ -5,15 +5,15 @@ import { createMemberContext, connectToPeer } from '../../../consensus/peer/peer
 import { OperatorError } from '../../../base/operator-error.ts';
 import { report } from '../../report.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
-import { foundEpochHere } from './new-epoch.ts';
-import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
+import { startNewClusterEpoch } from './new-epoch.ts';
+import { requireRaftLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
 
 /** Recreates the cluster from one surviving member, after a majority of the database members were permanently lost. */
 export async function recoverFromQuorumLoss({ dataDir, yes }: ConfirmedFlags): Promise<void> {
   await withStoppedMember(dataDir, async (member) => {
-    const log = await requireLog(member);
+    const log = await requireRaftLog(member);
     const others = othersOf(member);
-    await refuseWhenAnswered(member);
+    await requireNoReachableMember(member);
     const names = others.map(({ name }) => name).join(', ');
     await confirmOrAbort(
       `This makes ${member.config.name} the only database member of the cluster, from its own copy ` +
@@ -26,7 +26,7 @@ export async function recoverFromQuorumLoss({ dataDir, yes }: ConfirmedFlags): P
           : `When the other members (${names}) start, they set their data aside and copy this member's database.\n`),
       { operation: 'Recover', yes: yes === true },
     );
-    const { epoch, setAside } = await foundEpochHere(member, (peer) => peer);
+    const { epoch, setAside } = await startNewClusterEpoch(member, (peer) => peer);
     report(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
     if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
   });
@@ -39,7 +39,7 @@ function othersOf({ config, peers }: StoppedMember) {
 const answerLimitMs = 3_000;
 
 /** Throws if another member answers: the cluster may still have a quorum, and recovery would split it in two. */
-export async function refuseWhenAnswered(member: StoppedMember): Promise<void> {
+export async function requireNoReachableMember(member: StoppedMember): Promise<void> {
   const context = createMemberContext(member.identity.member);
   const answers = await Promise.all(
     othersOf(member).map(async (peer) => {

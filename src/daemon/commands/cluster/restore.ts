@@ -1,7 +1,7 @@
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import type { BackupLabel } from '../../../backup/backup-index.ts';
+import type { BackupHeader } from '../../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
 import { isBucket } from '../../../backup/backup-store.ts';
 import { systemClock } from '../../../base/clock.ts';
@@ -12,7 +12,7 @@ import { makeSoleVoter } from '../../../consensus/engine/helper-command.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import { createNodeId } from '../../../consensus/membership/peer-entry.ts';
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
-import { markDatabase } from '../../../consensus/recovery/database-mark.ts';
+import { writeDatabaseMarker } from '../../../consensus/recovery/database-mark.ts';
 import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
@@ -32,8 +32,8 @@ import { report } from '../../report.ts';
 import { openStore } from '../../backup/open-store.ts';
 import { removeMember, writeMember } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
-import { reviseMembers } from './revise-members.ts';
-import { reviseObjects } from './revise-objects.ts';
+import { rewriteRestoredMembers } from './rewrite-restored-members.ts';
+import { resetRestoredObjects } from './reset-restored-objects.ts';
 
 export interface RestoreFlags extends BackupChoice, PrepareFlags {
   readonly name: string;
@@ -70,7 +70,7 @@ function checkAddress(address: string): void {
 async function readStore(
   place: string,
   flags: RestoreFlags,
-): Promise<{ store: ReadBackup; label?: BackupLabel }> {
+): Promise<{ store: ReadBackup; label?: BackupHeader }> {
   const { archive, label } = await readArchive(place, flags).catch((cause: unknown) => {
     throw new OperatorError(`cannot read ${place}`, { cause });
   });
@@ -84,7 +84,7 @@ async function readStore(
 async function readArchive(
   place: string,
   flags: RestoreFlags,
-): Promise<{ archive: Buffer; label?: BackupLabel }> {
+): Promise<{ archive: Buffer; label?: BackupHeader }> {
   if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
   const { signal } = new AbortController(); // never aborted: a stalled read times out by itself
   const { directory, label, index } = await openBackup(
@@ -100,7 +100,7 @@ async function restore(
   dataDir: DataDir,
   { manifest, entries, files }: ReadBackup,
   { name, address, listen }: RestoreFlags,
-  label: BackupLabel | undefined,
+  label: BackupHeader | undefined,
 ): Promise<void> {
   const authority = {
     certPem: files.get(authorityFiles.certificate) ?? '',
@@ -129,15 +129,15 @@ async function restore(
     const plan = planEpoch(stored, { reason: 'restored', peers: [self], nowMs });
     await beginNewHistory([
       ...plan.operations,
-      ...reviseMembers(entries, self, nowMs),
-      ...reviseObjects(entries, label, nowMs),
+      ...rewriteRestoredMembers(entries, self, nowMs),
+      ...resetRestoredObjects(entries, label, nowMs),
     ]);
     return plan.epoch;
   });
   await makeSoleVoter({ helperPath, directory: draft, id });
   await rename(draft, dataDir.database);
   await writePeersFile(dataDir.peers, [self]);
-  await markDatabase(dataDir.root, dataDir.database, id);
+  await writeDatabaseMarker(dataDir.root, dataDir.database, id);
   const config = {
     // `isMoved` is set because the backup holds the address that the member of this name had at that time.
     clusterId: manifest.clusterId,

@@ -51,7 +51,7 @@ export async function withStoppedMember<T>(
 export class NoDatabaseError extends OperatorError {}
 
 /** Returns a summary of the Raft log. Throws an `OperatorError` if this member's database is damaged or has no copy. */
-export async function requireLog({
+export async function requireRaftLog({
   dataDir,
   config,
 }: Pick<StoppedMember, 'config' | 'dataDir'>): Promise<LogSummary> {

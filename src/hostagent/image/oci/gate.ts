@@ -6,13 +6,13 @@ import type { Duplex } from 'node:stream';
 import { systemClock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { portOf } from '../../../base/net/outbound/choose-proxy.ts';
-import { findRoute, type Chooser } from '../remote/find-route.ts';
+import { findRoute, type UrlProvenance } from '../remote/find-route.ts';
 
 /**
  * A local HTTP proxy that is the only network of a jailed skopeo, or of git behind a proxy. It keeps redirects from reaching
  * private addresses (ADR 52), and forwards to the configured proxy, whose credentials therefore never enter the jail.
  */
-export interface Gate extends AsyncDisposable {
+export interface EgressProxy extends AsyncDisposable {
   /** The jail's loopback ports that lead to the gate. The first is the proxy's. */
   readonly listeners: readonly number[];
   readonly countBytes: () => number;
@@ -20,7 +20,7 @@ export interface Gate extends AsyncDisposable {
   readonly findTrouble: () => Error | undefined;
 }
 
-export interface GateOrder {
+export interface EgressProxyOptions {
   /** The jail's /etc directory, and its user. */
   readonly directory: string;
   readonly user: number;
@@ -28,7 +28,7 @@ export interface GateOrder {
   /** The servers that an administrator has configured. */
   readonly named: readonly URL[];
   /** Who chose the other servers, which determines the addresses allowed for them. */
-  readonly others: Chooser;
+  readonly others: UrlProvenance;
 }
 
 /** A connection to a server, or to the proxy that forwards plain HTTP requests to it. */
@@ -42,7 +42,7 @@ const stalledMs = 30_000;
 const maxConnections = 32;
 const ignore = (): undefined => undefined;
 
-export async function openGate(order: GateOrder): Promise<Gate> {
+export async function startEgressProxy(order: EgressProxyOptions): Promise<EgressProxy> {
   const { directory, user, server: main } = order;
   const sockets = new Set<Duplex>();
   const closed = new AbortController();
@@ -119,19 +119,19 @@ export async function openGate(order: GateOrder): Promise<Gate> {
 }
 
 async function connect(
-  { named, others }: GateOrder,
+  { named, others }: EgressProxyOptions,
   url: URL,
   isTunnel: boolean,
   closed: AbortSignal,
 ): Promise<Far> {
-  const { authorizeAt, dial, dialProxy } = await import('../../../base/net/outbound/dial.ts');
+  const { proxyAuthorizationHeaders, dial, dialProxy } = await import('../../../base/net/outbound/dial.ts');
   using deadline = createDeadline(systemClock, stalledMs, `connecting to ${url.host}`, closed);
   const { signal } = deadline;
   const isNamed = named.some((one) => one.hostname === url.hostname && portOf(one) === portOf(url));
   const route = await findRoute(url, isNamed ? 'administrator' : others, signal);
   const { proxy } = route;
   if (isTunnel || proxy === undefined) return { socket: await dial(url, route, signal) };
-  return { socket: await dialProxy(proxy, signal), proxyHeaders: authorizeAt(proxy) };
+  return { socket: await dialProxy(proxy, signal), proxyHeaders: proxyAuthorizationHeaders(proxy) };
 }
 
 /** Forwards a plain HTTP request. The response is untrusted, and passes as bytes that are never parsed here. */

@@ -7,9 +7,9 @@ import { asObject } from '../../../base/json-object.ts';
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { readCommand } from '../../exec/stream-command.ts';
+import { streamCommandOutput } from '../../exec/stream-command.ts';
 import type { ReportProgress } from '../../jobs.ts';
-import { withIds } from '../../storage/disk-program.ts';
+import { inUserNamespace } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
 import { headManifest } from './head-manifest.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
@@ -161,11 +161,11 @@ async function* pull(
   const { config, metadata } = readWith(`reading ${name}`, described, (image) =>
     describeImage(image, name, manifest),
   );
-  const unpack = withIds(ids, ['sh', '-ec', unpackScript, 'unpack', directory, metadata]);
+  const unpack = inUserNamespace(ids, ['sh', '-ec', unpackScript, 'unpack', directory, metadata]);
   await workspace.run(`unpacking ${name}`, { ...unpack, input: { kind: 'text', text: config } }, signal);
   report('packing it');
-  const pack = withIds(ids, ['tar', `--directory=${directory}`, ...packWords]);
-  yield* readCommand(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
+  const pack = inUserNamespace(ids, ['tar', `--directory=${directory}`, ...packWords]);
+  yield* streamCommandOutput(deps.sessions, { ...pack, doing: `packing ${name}` }, signal);
 }
 
 /**

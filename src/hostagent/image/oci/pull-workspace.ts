@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { registrySecret } from '../../../api/instance/application.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { briefLine } from '../../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
@@ -14,7 +14,7 @@ import type { IdMap } from '../../id-map.ts';
 import { diskProgram } from '../../storage/disk-program.ts';
 import { isHostFailure } from '../is-host-failure.ts';
 import { NotFetchedError } from '../not-fetched-error.ts';
-import { openGate, type Gate } from './gate.ts';
+import { startEgressProxy, type EgressProxy } from './gate.ts';
 
 export interface PullWorkspaceDeps {
   readonly commands: CommandRunner;
@@ -40,7 +40,7 @@ export interface PullWorkspace extends AsyncDisposable {
   readonly directory: string;
   readonly ids: IdMap;
   readonly countFetched: () => number;
-  /** Runs skopeo in a jail, with the workspace at /disk and a filtering proxy (`Gate`) as its only network. */
+  /** Runs skopeo in a jail, with the workspace at /disk and a filtering proxy (`EgressProxy`) as its only network. */
   skopeo(doing: string, verb: string, words: readonly string[], signal: AbortSignal): Promise<string>;
   /** Kills the command if it exceeds the space limit. */
   run(doing: string, command: Command, signal: AbortSignal): Promise<string>;
@@ -76,7 +76,7 @@ export async function openPullWorkspace(deps: PullWorkspaceDeps, registry: Regis
   for (const path of [...files.map(([name]) => join(etc, name)), etc, directory])
     await chown(path, ids.base, ids.base);
   const gate = undo.use(
-    await openGate({
+    await startEgressProxy({
       directory: etc,
       user: ids.base,
       server: new URL(url),
@@ -119,7 +119,7 @@ export async function removePullWorkspace(commands: CommandRunner, home: string)
 interface Watched {
   readonly doing: string;
   readonly command: Command;
-  readonly gate: Gate;
+  readonly gate: EgressProxy;
   /** The free space when the workspace was opened. */
   readonly freeBytes: number;
 }
@@ -166,7 +166,7 @@ async function runWatched(
 
 /**
  * Explains why skopeo or umoci failed. The code is NotSupported if the same image would fail again, else Unavailable.
- * `trouble` is the connection error, if any, from the local proxy that skopeo uses (see `Gate`).
+ * `trouble` is the connection error, if any, from the local proxy that skopeo uses (see `EgressProxy`).
  */
 function describeFailure(doing: string, error: HostError, trouble: Error | undefined): HostError {
   if (trouble !== undefined) return new HostError('Unavailable', `${doing}: ${describeError(trouble)}`);
@@ -189,5 +189,5 @@ function advise(said: string): string {
 function readLastLine(stderr: string): string {
   const last = stderr.trim().split('\n').at(-1) ?? '';
   const message = last.replace(/^time="[^"]*" level=\w+ msg="(.*)"$/, '$1').replaceAll('\\"', '"');
-  return briefLine(message.slice(-600), 600);
+  return sanitizeAndTruncateLine(message.slice(-600), 600);
 }

@@ -1,5 +1,5 @@
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
-import { briefLine } from '../../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 import { HostError } from '../../exec/host-error.ts';
 
 export interface Reference {
@@ -63,7 +63,7 @@ export function chooseManifest(document: unknown, architecture: string, cpuLevel
     name === 'amd64' && [...others].some((one) => one.startsWith('linux/amd64/')) ? `/v${cpuLevel}` : '';
   throw new HostError(
     'NotSupported',
-    `it has no image for linux/${name}${own}, only for: ${briefLine([...others].join(', '), 300) || 'none'}`,
+    `it has no image for linux/${name}${own}, only for: ${sanitizeAndTruncateLine([...others].join(', '), 300) || 'none'}`,
   );
 }
 

@@ -4,7 +4,7 @@ import type { Image } from '../../../api/generated/image.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import type { ImageSource } from '../import-image.ts';
-import type { Web } from '../remote/open-url.ts';
+import type { HttpClientDeps } from '../remote/open-url.ts';
 import { manifestProperty, type FindInRegistry } from './pull-image.ts';
 import { chooseCredentials, parseReference } from './reference.ts';
 
@@ -15,7 +15,7 @@ export interface Registries {
 }
 
 interface RegistrySourceDeps {
-  readonly web: Web;
+  readonly web: HttpClientDeps;
   readonly registries?: Registries | undefined;
   readonly architecture: string;
 }

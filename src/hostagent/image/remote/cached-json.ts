@@ -3,7 +3,7 @@ import type { OutboundResponse } from '../../../base/net/outbound/send-request.t
 import { orAborted } from '../../../base/or-aborted.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { openUrl, type Web } from './open-url.ts';
+import { openUrl, type HttpClientDeps } from './open-url.ts';
 
 export interface JsonRequest {
   readonly url: string;
@@ -28,11 +28,11 @@ const keptMs = 3_600_000;
 /** Returns a reader of JSON files that keeps only what `reduce` returns, until an hour after its last use. */
 export function createCachedJson<T>(
   reduce: (document: unknown) => T,
-): (web: Web, request: JsonRequest) => Promise<T> {
+): (web: HttpClientDeps, request: JsonRequest) => Promise<T> {
   const copies = new Map<string, Copy<T>>();
   const running = new Map<string, Promise<unknown>>();
 
-  async function refresh(web: Web, request: JsonRequest): Promise<T> {
+  async function refresh(web: HttpClientDeps, request: JsonRequest): Promise<T> {
     const { url } = request;
     const known = copies.get(url);
     const copy = await fetchCopy(web, request, known, reduce);
@@ -54,7 +54,7 @@ export function createCachedJson<T>(
 }
 
 async function fetchCopy<T>(
-  web: Web,
+  web: HttpClientDeps,
   { url, isFresh, signal }: JsonRequest,
   known: Copy<T> | undefined,
   reduce: (document: unknown) => T,

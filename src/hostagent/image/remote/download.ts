@@ -2,7 +2,7 @@ import type { OutboundResponse } from '../../../base/net/outbound/send-request.t
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
-import { openUrl, type Web } from './open-url.ts';
+import { openUrl, type HttpClientDeps } from './open-url.ts';
 
 export interface WantedFile {
   readonly url: string;
@@ -10,7 +10,7 @@ export interface WantedFile {
   readonly sizeBytes?: number;
   /** The maximum size. */
   readonly maxBytes: number;
-  /** Receives what `identifyFile` would return. */
+  /** Receives what `fetchFileVersionTag` would return. */
   readonly onIdentified?: (identity: string) => void;
 }
 
@@ -28,7 +28,7 @@ interface Place {
  * unchanged. Otherwise it throws, and the caller must start again.
  */
 export async function* download(
-  web: Web,
+  web: HttpClientDeps,
   wanted: WantedFile,
   report: ReportProgress,
   signal: AbortSignal,
@@ -52,7 +52,7 @@ export async function* download(
 
 /** Reads from one connection, until the file ends or the connection breaks. */
 async function* receive(
-  web: Web,
+  web: HttpClientDeps,
   wanted: WantedFile,
   { place, report }: { readonly place: Place; readonly report: ReportProgress },
   signal: AbortSignal,
@@ -84,7 +84,7 @@ async function* receive(
 }
 
 /** Returns a text that changes when the server's file does, without downloading the file. */
-export async function identifyFile(web: Web, url: string, signal: AbortSignal): Promise<string> {
+export async function fetchFileVersionTag(web: HttpClientDeps, url: string, signal: AbortSignal): Promise<string> {
   // Uses GET, because a signed URL is not valid for HEAD.
   const answer = await openUrl(web, url, { headers: { range: 'bytes=0-0' }, signal });
   answer.body.destroy();

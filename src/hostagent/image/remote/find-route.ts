@@ -8,13 +8,13 @@ import { NotFetchedError } from '../not-fetched-error.ts';
 import { isPublicAddress } from './is-public-address.ts';
 
 /** Who chose a URL: an administrator, a server that an administrator named, or a tenant. */
-export type Chooser = 'administrator' | 'remote' | 'tenant';
+export type UrlProvenance = 'administrator' | 'remote' | 'tenant';
 
 const advice = 'an administrator can allow images from there with an ImageRemote';
 const privateSuffixes = /(^[^.]*|\.(arpa|corp|home|internal|intranet|lan|local|localdomain|localhost))$/;
 
 /** Returns how to reach `url`. Throws if it is not public, unless an administrator chose it (ADR 52, ADR 207). */
-export async function findRoute(url: URL, chooser: Chooser, signal: AbortSignal): Promise<Route> {
+export async function findRoute(url: URL, chooser: UrlProvenance, signal: AbortSignal): Promise<Route> {
   const proxy = findProxy(url);
   if (chooser === 'administrator') return { proxy };
   const host = hostOf(url);
@@ -39,7 +39,7 @@ export async function findRoute(url: URL, chooser: Chooser, signal: AbortSignal)
  * Whether a name that this member cannot resolve is left to the proxy. Many networks with a proxy resolve no outside names,
  * and image servers and registries redirect to mirrors and CDNs. The server must still prove its name with a certificate.
  */
-export function mayProxyResolve(url: URL, chooser: Chooser): boolean {
+export function mayProxyResolve(url: URL, chooser: UrlProvenance): boolean {
   const isTls = url.protocol === 'https:' && portOf(url) === 443;
   return chooser !== 'tenant' && isTls && !privateSuffixes.test(url.hostname.replace(/\.+$/, ''));
 }

@@ -1,7 +1,7 @@
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { createCachedJson } from './cached-json.ts';
-import { directoryUrl, isBelow, type Web } from './open-url.ts';
+import { directoryUrl, isUnderBaseUrl, type HttpClientDeps } from './open-url.ts';
 import { findProductPaths, readProducts, type ImageType, type RemoteImage } from './simplestreams.ts';
 
 const maxLists = 32;
@@ -14,7 +14,7 @@ const readList = createCachedJson((products) => ({
 
 /** Lists a remote's images for one instance type. Unless `web.isFresh` is set, the result may be a minute old. */
 export async function listRemoteImages(
-  web: Web & { readonly isFresh?: boolean },
+  web: HttpClientDeps & { readonly isFresh?: boolean },
   remote: ImageRemote,
   signal: AbortSignal,
   type: ImageType = 'container',
@@ -41,6 +41,6 @@ export async function listRemoteImages(
  */
 export function findFile({ metadata, spec }: ImageRemote, path: string): string {
   const url = URL.parse(path, directoryUrl(spec.url).href);
-  if (url !== null && isBelow(url, spec.url)) return url.href;
+  if (url !== null && isUnderBaseUrl(url, spec.url)) return url.href;
   throw new HostError('NotSupported', `reading remote ${metadata.name}: "${path}" is not below ${spec.url}`);
 }

@@ -6,9 +6,9 @@ import type { OutboundRequest, OutboundResponse } from '../../../base/net/outbou
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { NotFetchedError } from '../not-fetched-error.ts';
-import { findRoute, type Chooser } from './find-route.ts';
+import { findRoute, type UrlProvenance } from './find-route.ts';
 
-export interface Web {
+export interface HttpClientDeps {
   readonly clock: Clock;
   readonly listRemotes: () => readonly ImageRemote[];
 }
@@ -22,7 +22,7 @@ const missing: readonly number[] = [401, 403, 404, 410];
  * Requests a file, and returns when its body begins. Any user who can write an Image chooses the URL, and this host can
  * reach more than that user. So only URLs below a remote may have a non-public address, even after a redirect.
  */
-export async function openUrl(web: Web, wanted: string, request: UrlRequest): Promise<OutboundResponse> {
+export async function openUrl(web: HttpClientDeps, wanted: string, request: UrlRequest): Promise<OutboundResponse> {
   let url = new URL(wanted);
   const chooser = findRemote(web, url) === undefined ? 'tenant' : 'remote';
   for (let hops = 0; hops <= maxRedirects; hops += 1) {
@@ -35,7 +35,7 @@ export async function openUrl(web: Web, wanted: string, request: UrlRequest): Pr
 }
 
 /** Whether a URL is below the directory of another URL. */
-export function isBelow(url: URL, directory: string): boolean {
+export function isUnderBaseUrl(url: URL, directory: string): boolean {
   const base = directoryUrl(directory);
   // An encoded slash or backslash could lead out of the directory once the server decodes it.
   return url.href.startsWith(base.href) && !/%2f|%5c/i.test(url.pathname);
@@ -45,8 +45,8 @@ export function directoryUrl(directory: string): URL {
   return new URL(directory.replace(/\/*$/, '/'));
 }
 
-function findRemote({ listRemotes }: Web, url: URL): ImageRemote | undefined {
-  return listRemotes().find(({ spec }) => isBelow(url, spec.url));
+function findRemote({ listRemotes }: HttpClientDeps, url: URL): ImageRemote | undefined {
+  return listRemotes().find(({ spec }) => isUnderBaseUrl(url, spec.url));
 }
 
 function isExpected({ status }: OutboundResponse, { headers = {} }: UrlRequest): boolean {
@@ -67,7 +67,7 @@ function findRedirect(url: URL, { status, headers }: OutboundResponse): URL {
   throw new NotFetchedError(`fetching ${url.href}: its server redirects to ${next.protocol}`);
 }
 
-async function ask(web: Web, url: URL, chooser: Chooser, request: UrlRequest): Promise<OutboundResponse> {
+async function ask(web: HttpClientDeps, url: URL, chooser: UrlProvenance, request: UrlRequest): Promise<OutboundResponse> {
   const { sendRequest } = await import('../../../base/net/outbound/send-request.ts');
   const remote = findRemote(web, url);
   const deadline = createDeadline(web.clock, answerMs, `waiting for ${url.host}`, request.signal);

@@ -12,15 +12,15 @@ import { isJsonObject } from '../../../base/json-object.ts';
 import { uidOf } from '../../agent-tools.ts';
 import type { DeviceProblem } from '../../device/driver.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../../instance/disk/open-disk.ts';
-import type { Uses, Watches } from '../../instance/instance-tools.ts';
+import type { PickTools, PickInformers } from '../../instance/instance-tools.ts';
 import type { Pass } from '../../instance/pass.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
-import type { KeptTemplates } from './kept-templates.ts';
+import type { ImageTemplateStore } from './image-template-store.ts';
 import { TemplateError, type TemplateValue, type Variables } from './parse-expression.ts';
 import { renderTemplate } from './render-template.ts';
 
-export type TemplateDeps = Uses<'clock' | 'driver' | 'events'> &
-  Watches<'images' | 'profiles'> & { readonly templates: Pick<KeptTemplates, 'find'> };
+export type TemplateDeps = PickTools<'clock' | 'driver' | 'events'> &
+  PickInformers<'images' | 'profiles'> & { readonly templates: Pick<ImageTemplateStore, 'find'> };
 
 /**
  * This file holds the UID of the instance that the templates were written for. It is on the instance's disk, so it follows

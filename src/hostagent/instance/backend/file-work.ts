@@ -1,4 +1,4 @@
-import type { FileOwner, FileWork } from '../driver.ts';
+import type { FileOwner, FileOperation } from '../driver.ts';
 
 export interface FileEntry extends FileOwner {
   readonly name: string;
@@ -8,7 +8,7 @@ export interface FileEntry extends FileOwner {
 }
 
 /** Returns the arguments that `native/muster-session/files.h` defines. */
-export function describeFileWork(work: FileWork): readonly string[] {
+export function buildFileOperationArgs(work: FileOperation): readonly string[] {
   switch (work.action) {
     case 'append':
     case 'get':

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { machineDefaults } from '../../../api/instance/machines.ts';
+import { vmDefaults } from '../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../device/driver.ts';
 import type { RuntimeSpec } from '../driver.ts';
-import { hasOnlyOtherMtu } from './other-mtu.ts';
+import { differsOnlyInMtu } from './other-mtu.ts';
 
 /** A VM's hotplug capacity: the total number of CPUs, and the memory that can be added to its boot memory. */
 export const hotplugLimits = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
@@ -11,18 +11,18 @@ export const hotplugLimits = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 
 const memoryBlockBytes = 128 * 1024 ** 2;
 
 /** Returns the closest spec that a running VM can reach live, and descriptions of the changes that need a restart. */
-export function findReachable(
+export function findLiveApplicableSpec(
   runsWith: RuntimeSpec,
   wanted: RuntimeSpec,
 ): { readonly spec: RuntimeSpec; readonly waiting: readonly string[] } {
   if (wanted.machine === undefined) return { spec: wanted, waiting: [] };
-  const { cpuCount = machineDefaults.cpus, memoryBytes = machineDefaults.memoryBytes } = runsWith.limits;
-  const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
+  const { cpuCount = vmDefaults.cpus, memoryBytes = vmDefaults.memoryBytes } = runsWith.limits;
+  const { cpuCount: cpus = vmDefaults.cpus, memoryBytes: bytes = vmDefaults.memoryBytes } =
     wanted.limits;
   const added = bytes - memoryBytes;
   // A guest reads the MTU only when it first detects the NIC.
   const kept = wanted.devices.map(
-    (device) => runsWith.devices.find((had) => hasOnlyOtherMtu(had, device)) ?? device,
+    (device) => runsWith.devices.find((had) => differsOnlyInMtu(had, device)) ?? device,
   );
   const waits = {
     'the MTU': !isDeepStrictEqual(kept, wanted.devices),

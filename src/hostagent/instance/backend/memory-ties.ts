@@ -2,7 +2,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
 
 /** Describes the devices whose state is neither in the VM's memory nor in its volume. */
-export function listTies({ devices }: Pick<RuntimeSpec, 'devices'>): readonly string[] {
+export function listHostBoundDevices({ devices }: Pick<RuntimeSpec, 'devices'>): readonly string[] {
   return devices.flatMap((device) => {
     if (device.type === 'drive') return [`the disk ${device.name}`];
     if (device.type === 'directory') return [`the shared directory at ${device.path}`];
@@ -12,8 +12,8 @@ export function listTies({ devices }: Pick<RuntimeSpec, 'devices'>): readonly st
 }
 
 /** Throws if the VM has such devices, because a guest that resumed later or elsewhere would hold stale state about them. */
-export function refuseTies(spec: Pick<RuntimeSpec, 'devices'>, doing: string): void {
-  const ties = listTies(spec);
+export function refuseHostBoundDevices(spec: Pick<RuntimeSpec, 'devices'>, doing: string): void {
+  const ties = listHostBoundDevices(spec);
   if (ties.length > 0)
     throw new HostError(
       'NotSupported',
@@ -22,7 +22,7 @@ export function refuseTies(spec: Pick<RuntimeSpec, 'devices'>, doing: string): v
 }
 
 /** Drops `keepsMemory` if such devices exist. For stops that cannot be refused: forced, evacuation or host shutdown. */
-export function withoutTiedMemory(spec: RuntimeSpec, runsWith = spec): RuntimeSpec {
+export function statelessIfHostBound(spec: RuntimeSpec, runsWith = spec): RuntimeSpec {
   const { keepsMemory: _keeps, ...plain } = spec;
-  return [spec, runsWith].flatMap(listTies).length === 0 ? spec : plain;
+  return [spec, runsWith].flatMap(listHostBoundDevices).length === 0 ? spec : plain;
 }

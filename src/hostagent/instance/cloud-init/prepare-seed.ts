@@ -4,13 +4,13 @@ import { HostError } from '../../exec/host-error.ts';
 import { buildCloudSeed, seedDirectory } from '../backend/build-cloud-seed.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../disk/open-disk.ts';
 import type { CloudSeed } from '../driver.ts';
-import { rememberObject } from '../instance-records.ts';
-import type { Uses } from '../instance-tools.ts';
+import { toRecordedInstance } from '../instance-records.ts';
+import type { PickTools } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import { buildNetworkConfig, planSeed, seedFileNames } from './plan-seed.ts';
 
-export type SeedDeps = Uses<'clock' | 'driver' | 'events' | 'records'>;
+export type SeedDeps = PickTools<'clock' | 'driver' | 'events' | 'records'>;
 
 /**
  * Holds the seed's instance ID. A container with this file gets a seed even without `spec.cloudInit`. Disks from
@@ -38,7 +38,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
   pass.isNewWithoutCloudInit =
     !isAskedFor && (await disk?.has(newFrom === 'image' ? '/etc/cloud/cloud.cfg' : idPath)) !== true;
   if (!pass.isNewWithoutCloudInit) await writeId(deps, pass, disk, uidOf(stored) + defaultIdSuffix);
-  await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk: record }, hostName);
+  await deps.records.put({ uid: uidOf(stored), object: toRecordedInstance(stored), disk: record }, hostName);
   pass.disk = record;
 }
 

@@ -2,7 +2,7 @@ import type { ReportProgress } from '../../jobs.ts';
 import type { VolumeSpec } from '../../storage/driver.ts';
 import type { LocatedPool } from '../../storage/locate-pool.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
-import { endTransfer, readOffer, tagReceiver } from '../../transfer/volume-transfer.ts';
+import { endTransfer, readOffer, receiverTagOf } from '../../transfer/volume-transfer.ts';
 
 /** Creates a volume from a snapshot on another member or in another pool. */
 export async function copyRemote(
@@ -22,7 +22,7 @@ export async function copyRemote(
 ): Promise<void> {
   using remote = open();
   const { source } = remote;
-  const tag = tagReceiver(volume);
+  const tag = receiverTagOf(volume);
   const found = await readOffer(source, signal);
   const offer = {
     ...found,

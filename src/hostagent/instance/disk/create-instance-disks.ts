@@ -5,23 +5,23 @@ import type { Jobs, ReportProgress } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
 import type { StandbyBases } from '../../standby/standby-bases.ts';
 import type { PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
-import type { IdBook } from '../../storage/id-book.ts';
+import type { IdRangeAllocator } from '../../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
-import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
+import { explainMissingPool, listVolumesWithData, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
 import { type SpaceNeed, findSpaceNeed } from '../../storage/shortage.ts';
 import {
-  aboutSnapshot,
+  toSnapshotCall,
   endTransfer,
   readOffer,
-  tagReceiver,
-  type Reception,
+  receiverTagOf,
+  type ReceiveVolumeRequest,
   type VolumeSource,
 } from '../../transfer/volume-transfer.ts';
 import { ownerOfVolume } from '../names.ts';
-import { StartGate } from '../start/start-gate.ts';
+import { InstanceStartLock } from '../start/instance-start-lock.ts';
 import { copyRemote } from './copy-remote.ts';
-import { making, type DiskOrigin, type InstanceDisks, type RemoteOrigin } from './instance-disks.ts';
+import { creatingDiskMessage, type DiskOrigin, type InstanceDisks, type RemoteOrigin } from './instance-disks.ts';
 
 export interface InstanceDisksDeps {
   readonly drivers: StorageDrivers;
@@ -29,7 +29,7 @@ export interface InstanceDisksDeps {
   readonly store: Pick<ImageStore, 'find'>;
   readonly jobs: Jobs;
   readonly bases?: StandbyBases;
-  readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
+  readonly ids?: Pick<IdRangeAllocator, 'hold' | 'release'> | undefined;
   /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Whether this member may break another's lock on the volume. */
@@ -78,7 +78,7 @@ export function createInstanceDisks({
   const removedSpares = new Map<string, string>();
 
   /** Receives a raw disk as a raw disk, even if this member does not know what the volume is for. */
-  function withLayout({ disk, ...reception }: Reception): Reception {
+  function withLayout({ disk, ...reception }: ReceiveVolumeRequest): ReceiveVolumeRequest {
     const { rawBytes: diskBytes } = reception.offer;
     const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });
     return space !== undefined && allowsRawDisks() ? { ...reception, disk: space } : reception;
@@ -105,7 +105,7 @@ export function createInstanceDisks({
     const source: VolumeSource = (call, signal, input) =>
       other.driver.send(
         other.pool,
-        { volume: from.volume, call: aboutSnapshot(call, from.snapshot), input },
+        { volume: from.volume, call: toSnapshotCall(call, from.snapshot), input },
         signal,
       );
     return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
@@ -114,7 +114,7 @@ export function createInstanceDisks({
   async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
     try {
       const observed = await driver.observe(pool, signal, 'recent');
-      const missing = explainMissing(pool, observed);
+      const missing = explainMissingPool(pool, observed);
       // If the pool's disk is not mounted, its empty volume list does not mean that the volumes are gone.
       if (missing !== undefined) throw new HostError('Unavailable', missing);
       return observed;
@@ -207,14 +207,14 @@ export function createInstanceDisks({
     const { reached } = await lookAround(await records.list(), signal);
     return reached.flatMap(({ driver, pool, observed }) =>
       (isSharedDriver(driver.name)
-        ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
+        ? listVolumesWithData(observed).filter((name) => isOrphan?.(pool.name, name) === true)
         : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])]
       ).filter((name) => !isInTrash(name, pool.name)),
     );
   }
 
   return {
-    gate: new StartGate(),
+    gate: new InstanceStartLock(),
     find,
     takeOver: (pool, name, signal) => apply(pool, { action: 'attachVolume', name, isTakeover: true }, signal),
     async join(name, volume, signal) {
@@ -233,7 +233,7 @@ export function createInstanceDisks({
 
     create(pool, volume, from, { disk, ...rest } = {}) {
       const shape = disk !== undefined && allowsRawDisks() ? { ...rest, disk } : rest;
-      const request = { on: volume, doing: making, wake: () => onEnd?.(volume) };
+      const request = { on: volume, doing: creatingDiskMessage, wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (report, signal) => {
         const place = await requirePlace(pool);
         const origin = await findOrigin(pool, from);
@@ -267,7 +267,7 @@ export function createInstanceDisks({
         const place = await requirePlace(to);
         const source: VolumeSource = (call, until, input) =>
           origin.driver.send(origin.pool, { volume, call, input }, until);
-        const tag = tagReceiver(volume);
+        const tag = receiverTagOf(volume);
         const reception = { volume, source, tag, offer: await readOffer(source, signal), ...size };
         try {
           await place.driver.receive(

@@ -2,22 +2,22 @@ import type { Readable } from 'node:stream';
 import type { StoredImage } from '../../image/image-store.ts';
 import type { JobRequest, ReportProgress } from '../../jobs.ts';
 import type {
-  Packing,
+  ArchiveMode,
   PoolUsage,
   SnapshotRef,
   StorageStep,
   VolumeOrigin,
   VolumeSpec,
-  Writers,
+  VolumeWriters,
 } from '../../storage/driver.ts';
-import type { DiskSpace } from '../../storage/space-for-disk.ts';
+import type { DiskSpace } from '../../storage/file-system-size-for-disk-file.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
-import type { Reception } from '../../transfer/volume-transfer.ts';
-import type { StartGate } from '../start/start-gate.ts';
+import type { ReceiveVolumeRequest } from '../../transfer/volume-transfer.ts';
+import type { InstanceStartLock } from '../start/instance-start-lock.ts';
 
 /** The root disks in this host's pools. A volume is named after the instance's ID: see `volumeName`. */
 export interface InstanceDisks {
-  readonly gate: StartGate;
+  readonly gate: InstanceStartLock;
   /** Attaches the disk and returns its root file system's path, or undefined if it does not exist. */
   find(pool: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
   /** Attaches a disk that another member holds. That member must have been fenced. */
@@ -35,7 +35,7 @@ export interface InstanceDisks {
     shape?: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
   /** Runs one pass of a transfer. Call it from a job. */
-  receive(pool: string, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
+  receive(pool: string, reception: ReceiveVolumeRequest, signal: AbortSignal, report: ReportProgress): Promise<void>;
   /** Copies a volume and its snapshots to another local pool in a job, and returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
   /**
@@ -84,7 +84,7 @@ export interface InstanceDisks {
     volumes: readonly string[],
     request: Omit<JobRequest, 'alsoOn' | 'on'>,
     work: (
-      take: (pool: string, snapshot: SnapshotRef, writers: Writers) => Promise<void>,
+      take: (pool: string, snapshot: SnapshotRef, writers: VolumeWriters) => Promise<void>,
       signal: AbortSignal,
     ) => Promise<void>,
   ): string;
@@ -101,7 +101,7 @@ export interface InstanceDisks {
     pool: string,
     snapshot: SnapshotRef,
     signal: AbortSignal,
-    packing?: Packing,
+    packing?: ArchiveMode,
   ): Promise<Readable>;
   /** Returns the volumes of all instances that have had this name. */
   listOf(hostName: string, signal: AbortSignal): Promise<readonly string[]>;
@@ -120,7 +120,7 @@ export interface RemoteOrigin {
   readonly open: () => Omit<RemoteSource, 'machine'>;
 }
 
-interface PoolCopy extends Pick<Reception, 'disk' | 'isLimited' | 'sizeBytes'> {
+interface PoolCopy extends Pick<ReceiveVolumeRequest, 'disk' | 'isLimited' | 'sizeBytes'> {
   readonly from: string;
   readonly to: string;
 }
@@ -148,4 +148,4 @@ export interface RemovalScope {
 /** `Unreachable`: a pool that may contain the disk cannot be read now. */
 export type DiskRemoval = 'Done' | 'UnderWay' | 'Unreachable';
 
-export const making = 'creating its disk';
+export const creatingDiskMessage = 'creating its disk';

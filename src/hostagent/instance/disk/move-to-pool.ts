@@ -1,14 +1,14 @@
 import type { Instance } from '../../../api/generated/instance.ts';
-import { findOverwrite } from '../../../api/instance/claim.ts';
+import { findBackupRestoreClaim } from '../../../api/instance/claim.ts';
 import { isStopForced } from '../../../api/instance/force-stop.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import type { DiskRecord } from '../instance-records.ts';
-import { planInterruption } from '../plan.ts';
+import { planTemporaryStop } from '../plan.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import type { RestoreDeps } from './restore-disk.ts';
-import { rootSizeOf, spaceOf } from './root-size.ts';
+import { rootSizeOf, requiredVmSpaceOf } from './root-size.ts';
 
 interface PoolMoveDeps extends Pick<RestoreDeps, 'driver' | 'events' | 'isDraining' | 'wake'> {
   readonly disks: Pick<InstanceDisks, 'copyToPool' | 'isShared' | 'isRemovingSpare' | 'removeSpare'>;
@@ -48,7 +48,7 @@ export async function moveToPool(
   const graceMs = isStopForced(stored) ? 0 : parts.stopGraceMs;
   const observed = await driver.observe(hostName, signal);
   if (await deps.isDraining(observed)) return `${doing}: stopping it`;
-  const { steps, wait } = planInterruption(observed, graceMs, clock.now());
+  const { steps, wait } = planTemporaryStop(observed, graceMs, clock.now());
   for (const step of steps) await driver.apply(step, signal);
   if (wait !== undefined) return `${doing}: stopping it`;
   await remember({ ...known, sparePool: to });
@@ -60,14 +60,14 @@ export async function moveToPool(
     from,
     to,
     sizeBytes: rootSizeOf(parts),
-    disk: spaceOf(parts),
+    disk: requiredVmSpaceOf(parts),
     isLimited: parts.rootBytes !== undefined,
   };
   return disks.copyToPool(volume, copy, { doing, wake, after });
 }
 
 /** Removes the spare copy in the background unless a move is due, and returns the updated record. A failure only warns. */
-export async function dropSpare(
+export async function removeSpareDiskCopy(
   deps: PoolMoveDeps,
   { stored, hostName, volume, known, parts, remember }: PoolMove,
 ): Promise<DiskRecord> {
@@ -93,6 +93,6 @@ async function isMoveDue(
   to: string,
 ): Promise<boolean> {
   if (!isMade || spec.moveToPool !== to || pool === to || status?.move !== undefined) return false;
-  if (findOverwrite({ status }) !== undefined) return false;
+  if (findBackupRestoreClaim({ status }) !== undefined) return false;
   return !(await disks.isShared(pool)) && !(await disks.isShared(to));
 }

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
-import type { FileWork, InstanceDriver } from '../driver.ts';
+import type { FileOperation, InstanceDriver } from '../driver.ts';
 
 /** The files of a container. Access has the rights of its root and no view of the host, so a symlink cannot lead outside. */
 export interface ContainerDisk {
@@ -22,7 +22,7 @@ export function openDisk(
   signal: AbortSignal,
 ): ContainerDisk {
   async function run(
-    work: FileWork,
+    work: FileOperation,
     input: string,
     maxBytes: number,
   ): Promise<{ readonly errno: number; readonly output: Buffer }> {

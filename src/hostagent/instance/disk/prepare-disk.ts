@@ -1,12 +1,12 @@
-import { beginsEmpty } from '../../../api/instance/adoption.ts';
+import { startsWithEmptyDisk } from '../../../api/instance/adoption.ts';
 import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { claimedReason, describeClaim, findConflictingDiskClaim } from '../../../api/instance/claim.ts';
-import { isHeld } from '../../../api/placement/evacuation.ts';
+import { mustStayStopped } from '../../../api/placement/evacuation.ts';
 import { formatKey } from '../../../api/resource.ts';
-import { findErasing } from '../../../api/storage/disk-requests.ts';
+import { findDiskReplacingOperation } from '../../../api/storage/disk-requests.ts';
 import { exportedAnnotation, idCountProperty } from '../../../api/storage/snapshot-content.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -15,22 +15,22 @@ import { isHostError } from '../../exec/host-error.ts';
 import { minIdCount, maxIds } from '../../id-map.ts';
 import type { InstanceInformers } from '../instance-tools.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../../snapshot/find-snapshot-origin.ts';
-import { making, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
+import { creatingDiskMessage, type DiskOrigin, type InstanceDisks } from './instance-disks.ts';
 import {
-  rememberObject,
+  toRecordedInstance,
   type DiskRecord,
   type FoundRecord,
   type InstanceRecords,
 } from '../instance-records.ts';
-import { evaluateDisk } from './evaluate-disk.ts';
+import { decideRootDiskAction } from './decide-root-disk-action.ts';
 import { volumeName } from '../names.ts';
 import { findUpdate, shutDownForUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
-import type { Blocked, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
-import { findRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
+import type { BlockedResolution, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
+import { findPendingRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
-import { explicitSizeOf, spaceOf, rootSizeOf } from './root-size.ts';
-import { dropSpare, moveToPool } from './move-to-pool.ts';
+import { explicitSizeOf, requiredVmSpaceOf, rootSizeOf } from './root-size.ts';
+import { removeSpareDiskCopy, moveToPool } from './move-to-pool.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
 // The placeholder for a disk without an image. Any digest in the status signals that the disk was created.
@@ -67,21 +67,21 @@ export async function prepareDisk(
   const record = await records.get(volume);
   const toldDigest = stored.status?.imageDigest;
   const remember = (disk: DiskRecord): Promise<void> =>
-    records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+    records.put({ uid: uidOf(stored), object: toRecordedInstance(stored), disk }, hostName);
   const subject = { stored, hostName, volume, parts, remember };
   const recorded = diskOf(record);
-  const known = recorded && (await dropSpare(deps, { ...subject, known: recorded }));
+  const known = recorded && (await removeSpareDiskCopy(deps, { ...subject, known: recorded }));
   const poolName = await choosePool(disks, { stored, volume, known, named: pool.metadata.name }, signal);
 
   const moving = known && (await moveToPool(deps, { ...subject, known }, signal));
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
   // Do not replace the disk while another disruption has claimed the instance, unless an Operation has already waited for
   // that claim. The instance keeps running meanwhile, but does not start on its old disk.
-  const rival = findErasing(stored) === undefined ? findConflictingDiskClaim(stored) : undefined;
+  const rival = findDiskReplacingOperation(stored) === undefined ? findConflictingDiskClaim(stored) : undefined;
   if (
     rival !== undefined &&
     known !== undefined &&
-    (isRebuildDue(stored, known) || findRestore(stored, known))
+    (isRebuildDue(stored, known) || findPendingRestore(stored, known))
   )
     return { kind: 'blocked', reason: claimedReason, message: describeClaim(rival) };
   const isUpdated =
@@ -91,7 +91,7 @@ export async function prepareDisk(
   if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {
     return rebuildDisk(deps, { ...subject, known }, signal);
   }
-  const restore = findRestore(stored, known);
+  const restore = findPendingRestore(stored, known);
   if (restore !== undefined && known !== undefined) {
     const forgetLimit = (): Promise<void> => remember({ ...known, sizeBytes: undefined });
     const order = { stored, hostName, volume, pool: poolName, sizeBytes: rootBytes, restore, forgetLimit };
@@ -105,9 +105,9 @@ export async function prepareDisk(
     return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
   }
   // The pool is not listed while the disk is being created, because listing some pools is expensive and would delay the job.
-  const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
+  const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, creatingDiskMessage);
   const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
-  const verdict = evaluateDisk({ isThere: rootfs !== undefined, record, toldDigest });
+  const verdict = decideRootDiskAction({ isThere: rootfs !== undefined, record, toldDigest });
   if (rootfs !== undefined) {
     const madeFrom = known?.imageDigest ?? toldDigest ?? imageDigest;
     const restored = known?.isMade === true ? known.restored : stored.spec.restore;
@@ -117,7 +117,7 @@ export async function prepareDisk(
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
       !isDue || (await trySizing(deps, stored, disks.limit(poolName, volume, rootBytes, signal)));
-    await trySizing(deps, stored, disks.ensureSpace(poolName, volume, spaceOf(parts), signal));
+    await trySizing(deps, stored, disks.ensureSpace(poolName, volume, requiredVmSpaceOf(parts), signal));
     const disk = {
       pool: poolName,
       sparePool: known?.sparePool,
@@ -145,7 +145,7 @@ export async function prepareDisk(
   const progress = disks.create(poolName, volume, from, {
     ...(idCount === undefined ? {} : { idCount }),
     sizeBytes: rootSizeOf(parts),
-    disk: spaceOf(parts),
+    disk: requiredVmSpaceOf(parts),
     // A privileged container's files are owned by the host's root.
     ...(isPrivileged ? { isShared: true } : {}),
   });
@@ -203,7 +203,7 @@ async function trySizing(
     await sizing;
     return true;
   } catch (error) {
-    const isStopping = stored.status?.pid !== undefined && (!shouldRun(stored) || isHeld(stored));
+    const isStopping = stored.status?.pid !== undefined && (!shouldRun(stored) || mustStayStopped(stored));
     if (
       !isHostError(error, 'Busy') &&
       (isStopping || (isHostError(error, 'NoSpace') && !shouldRun(stored)))
@@ -264,7 +264,7 @@ async function findOrigin(
       message: `waiting for ${spec.renamedFrom} to stop and hand over its disk`,
     };
   }
-  if (beginsEmpty(spec) || (spec.from ?? spec.image) === undefined)
+  if (startsWithEmptyDisk(spec) || (spec.from ?? spec.image) === undefined)
     return { kind: 'found', from: { kind: 'nothing' }, digest: noImageDigest };
   if (spec.from === undefined) {
     const { image: name = '' } = spec;
@@ -300,7 +300,7 @@ async function findReplacement(
   deps: PrepareDiskDeps,
   stored: Instance,
   pool: string,
-): Promise<Blocked | FoundOrigin> {
+): Promise<BlockedResolution | FoundOrigin> {
   const { recovery, imageDigest } = stored.status ?? {};
   if (recovery === undefined) return describeMissing(deps, stored, pool);
   const image = await deps.disks.findImage(recovery.digest);
@@ -315,7 +315,7 @@ async function findReplacement(
   };
 }
 
-function describeMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): Blocked {
+function describeMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): BlockedResolution {
   const reason = 'RootDiskGone';
   const message =
     `its root disk was created on this member and is missing from pool ${pool}. An empty one is not ` +

@@ -1,9 +1,9 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import type { DiskRecord } from '../instance-records.ts';
-import type { Blocked, InstanceParts } from '../spec/resolve-instance.ts';
+import type { BlockedResolution, InstanceParts } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
-import { killFor, type RestoreDeps } from './restore-disk.ts';
+import { killForDiskReplacement, type RestoreDeps } from './restore-disk.ts';
 import { explicitSizeOf, rootSizeOf } from './root-size.ts';
 import { readDiskRequests } from '../../../api/storage/disk-requests.ts';
 
@@ -29,7 +29,7 @@ export function isRebuildDue(stored: Instance, disk: Pick<DiskRecord, 'isMade' |
   );
 }
 
-export function findRebuildObstacle(stored: Instance, parts: InstanceParts): Blocked | undefined {
+export function findRebuildObstacle(stored: Instance, parts: InstanceParts): BlockedResolution | undefined {
   if (parts.isProtectedFromDeletion !== true) return undefined;
   const wayOut = readDiskRequests(stored).rebuild === stored.spec.rebuild ? ', or remove spec.rebuild' : '';
   const message = `security.protectedFromDeletion blocks the rebuild: unset it${wayOut}`;
@@ -41,7 +41,7 @@ export async function rebuildDisk(
   deps: RebuildDeps,
   order: RebuildOrder,
   signal: AbortSignal,
-): Promise<Blocked | { readonly kind: 'preparing'; readonly progress: string }> {
+): Promise<BlockedResolution | { readonly kind: 'preparing'; readonly progress: string }> {
   const { disks, events, wake } = deps;
   const { stored, hostName, volume, known, parts, remember } = order;
   const { image: name = '' } = stored.spec;
@@ -56,7 +56,7 @@ export async function rebuildDisk(
       message: `it will be rebuilt when image ${name} is on this member`,
     };
   const doing = `rebuilding it from image ${name}`;
-  if (!(await killFor(deps, order, 'Rebuilding', doing, signal)))
+  if (!(await killForDiskReplacement(deps, order, 'Rebuilding', doing, signal)))
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   const { digest } = image;
   const file = { ...image.file, isTrusted: parts.isPrivileged };

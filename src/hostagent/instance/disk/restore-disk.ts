@@ -1,4 +1,4 @@
-import { explainSpecRestore, hasVolumes } from '../../../api/capture/with-volumes.ts';
+import { explainSpecRestoreRefusal, hasVolumes } from '../../../api/capture/with-volumes.ts';
 import type { Instance, InstanceRestore } from '../../../api/generated/instance.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -11,10 +11,10 @@ import type { DiskRecord } from '../instance-records.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import {
-  awaitsStart,
+  mustReportOperationStarted,
   isSameRestore,
   readDiskRequests,
-  findErasing,
+  findDiskReplacingOperation,
 } from '../../../api/storage/disk-requests.ts';
 
 export interface RestoreDeps extends Pick<AgentTools, 'events'> {
@@ -29,7 +29,7 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
 }
 
 /** Returns the restore request that is still pending. Only a disk that this host has recorded as created is overwritten. */
-export function findRestore(
+export function findPendingRestore(
   stored: Pick<Instance | StorageVolume, 'spec' | 'status'>,
   disk: Partial<Pick<DiskRecord, 'isMade' | 'restored'>> | undefined,
 ): InstanceRestore | undefined {
@@ -40,7 +40,7 @@ export function findRestore(
     : restore;
 }
 
-export interface RestoreOrder {
+export interface DiskRestoreRequest {
   readonly stored: Instance;
   readonly hostName: string;
   readonly volume: string;
@@ -56,7 +56,7 @@ export interface RestoreOrder {
 /** Kills the instance, whose current state is discarded anyway, and restores its disk from the snapshot. */
 export async function restoreDisk(
   { disks, driver, events, informers, isDraining, trash, wake }: RestoreDeps,
-  { stored, hostName, volume, pool, sizeBytes, restore, forgetLimit, remember }: RestoreOrder,
+  { stored, hostName, volume, pool, sizeBytes, restore, forgetLimit, remember }: DiskRestoreRequest,
   signal: AbortSignal,
 ): Promise<
   Extract<Resolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
@@ -68,10 +68,10 @@ export async function restoreDisk(
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
-  if (hasVolumes(snapshot) && findErasing(stored) === undefined)
-    return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestore(restore.snapshot) };
+  if (hasVolumes(snapshot) && findDiskReplacingOperation(stored) === undefined)
+    return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestoreRefusal(restore.snapshot) };
   const doing = `restoring snapshot ${restore.snapshot}`;
-  if (!(await killFor({ driver, events, isDraining }, { stored, hostName }, 'Restoring', doing, signal))) {
+  if (!(await killForDiskReplacement({ driver, events, isDraining }, { stored, hostName }, 'Restoring', doing, signal))) {
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
   await forgetLimit();
@@ -96,14 +96,14 @@ export async function restoreDisk(
 }
 
 /** Kills an instance whose disk is about to be replaced. Returns true once it is not running. */
-export async function killFor(
+export async function killForDiskReplacement(
   { driver, events, isDraining }: Pick<RestoreDeps, 'driver' | 'events' | 'isDraining'>,
-  { stored, hostName }: Pick<RestoreOrder, 'hostName' | 'stored'>,
+  { stored, hostName }: Pick<DiskRestoreRequest, 'hostName' | 'stored'>,
   reason: string,
   doing: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (awaitsStart(stored)) return false;
+  if (mustReportOperationStarted(stored)) return false;
   const observed = await driver.observe(hostName, signal);
   if (observed?.state === 'Running' && !(await isDraining(observed))) {
     events.record(stored, 'Normal', reason, `stopped before ${doing}`);

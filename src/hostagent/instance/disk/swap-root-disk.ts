@@ -7,9 +7,9 @@ import { commitStatus, uidOf } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { reportDiskFailure } from '../../move/take-over-disk.ts';
 import { type SwapDeps, swapDisk, swapRecheckMs } from '../../trash/swap-disk.ts';
-import { rememberObject } from '../instance-records.ts';
+import { toRecordedInstance } from '../instance-records.ts';
 import { hostNameOf } from '../names.ts';
-import { type RemoveDeps, removeGuest } from '../remove-instance.ts';
+import { type RemoveDeps, removeInstanceKeepDisk } from '../remove-instance.ts';
 import type { CommitReportDeps } from '../status/commit-report.ts';
 
 export type SwapRootDeps = CommitReportDeps & RemoveDeps & SwapDeps;
@@ -25,7 +25,7 @@ export async function swapRootDisk(
   const hostName = hostNameOf(stored);
   const volume = nameDiskOf(stored);
   // Its definition has the user IDs of the former disk.
-  const waitMs = await removeGuest(deps, hostName, volume, signal);
+  const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return { recheckMs: waitMs };
   const record = await deps.records.get(volume);
   const sizeBytes = typeof record === 'object' ? record.disk?.sizeBytes : undefined;
@@ -38,7 +38,7 @@ export async function swapRootDisk(
   if (phase === 'Requested') return { recheckMs: swapRecheckMs };
   const disk = { pool: swap.pool, isMade: true, sizeBytes: swap.sizeBytes, imageDigest, restored, rebuilt };
   if (phase === 'Done')
-    await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
+    await deps.records.put({ uid: uidOf(stored), object: toRecordedInstance(stored), disk }, hostName);
   await commitStatus(deps, instances, stored, { swap: { ...swap, phase } }, signal);
   return { recheckMs: swapRecheckMs };
 }

@@ -3,12 +3,12 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { NetworkForward } from '../../../api/generated/network-forward.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { isStopForced } from '../../../api/instance/force-stop.ts';
-import { isServed } from '../../../api/policy/forwards.ts';
+import { isForwardActive } from '../../../api/policy/forwards.ts';
 import { keyOf } from '../../../api/resource.ts';
 import type { Informer } from '../../../runtime/informer.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import type { InstanceDriver, InstanceObservation } from '../driver.ts';
-import { findGraceMs, findSender, leadsTo } from './plan-drain.ts';
+import { findGraceMs, findNewConnectionSource, isForwardToInstance } from './plan-drain.ts';
 import { hostNameOf } from '../names.ts';
 
 /** Why an instance may not stop yet, and when to check again. */
@@ -37,7 +37,7 @@ const acknowledgeRecheckMs = 200;
 const connectionsRecheckMs = 500;
 
 /** Delays the stop of an instance until no forward sends it new connections, and its open ones have ended. */
-export class Drains {
+export class ConnectionDrainer {
   readonly #deps: DrainsDeps;
   readonly #drains = new Map<string, Drain>();
   #isCacheFilled = false;
@@ -81,9 +81,9 @@ export class Drains {
   #listLeading({ metadata }: Instance): readonly NetworkForward[] {
     const { forwards, networks } = this.#deps;
     return forwards.list().filter((forward) => {
-      if (forward.metadata.namespace !== metadata.namespace || !leadsTo(forward, metadata.name)) return false;
+      if (forward.metadata.namespace !== metadata.namespace || !isForwardToInstance(forward, metadata.name)) return false;
       const network = networks.get(forward.spec.network);
-      return network !== undefined && isServed(forward, network);
+      return network !== undefined && isForwardActive(forward, network);
     });
   }
 
@@ -96,7 +96,7 @@ export class Drains {
 
   #awaitMembers(stored: Instance, drain: Drain, forwards: readonly NetworkForward[]): DrainWait | undefined {
     const nowMs = this.#deps.clock.monotonicMs();
-    const sender = this.#isCacheFilled ? findSender(forwards, stored.metadata.name) : 'its forwards';
+    const sender = this.#isCacheFilled ? findNewConnectionSource(forwards, stored.metadata.name) : 'its forwards';
     if (sender !== undefined && nowMs - drain.sinceMs < acknowledgeMs)
       return {
         reason: 'Draining',

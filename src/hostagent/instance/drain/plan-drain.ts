@@ -12,12 +12,12 @@ const listening = '0A';
 const finished: ReadonlySet<string> = new Set(['05', '06', '07']);
 
 /** Whether the forward sends connections to the instance of its namespace, or has done so during this run. */
-export function leadsTo({ status }: NetworkForward, name: string): boolean {
+export function isForwardToInstance({ status }: NetworkForward, name: string): boolean {
   return [...(status?.targets ?? []), ...(status?.draining ?? [])].some(({ instance }) => instance === name);
 }
 
 /** Names what may still send new connections to the instance. Undefined once every member has acknowledged its removal. */
-export function findSender(forwards: readonly NetworkForward[], name: string): string | undefined {
+export function findNewConnectionSource(forwards: readonly NetworkForward[], name: string): string | undefined {
   for (const { metadata, status } of forwards) {
     const { acknowledged = {}, draining = [], members = [], targets = [] } = status ?? {};
     if (targets.some(({ instance }) => instance === name)) return `forward ${metadata.name}`;

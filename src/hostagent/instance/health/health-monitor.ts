@@ -5,7 +5,7 @@ import { readKernelFile } from '../../exec/read-kernel-file.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceObservation, RuntimeSpec } from '../driver.ts';
-import { listDiskPaths, selectSpaces } from '../usage/list-disk-paths.ts';
+import { listDiskPaths, selectUsageByMountPoint } from '../usage/list-disk-paths.ts';
 import { type HealthProblem, listHealthProblems } from './list-health-problems.ts';
 
 export interface HealthDeps {
@@ -122,7 +122,7 @@ export class HealthMonitor {
         oomKills: clock.monotonicMs() - run.oom.atMs < oomShownMs ? run.oom.count : 0,
         stallPercent: readMemoryStall(run.cgroups)?.percent ?? 0,
         memoryLimitBytes: run.spec.limits.memoryBytes,
-        spaces: selectSpaces(listDiskPaths(run.spec), this.#spaces),
+        spaces: selectUsageByMountPoint(listDiskPaths(run.spec), this.#spaces),
         hasLostLxcfs: run.lxcfs !== undefined && !host.lxcfs.includes(run.lxcfs),
       },
       before ?? [],

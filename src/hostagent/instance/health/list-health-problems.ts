@@ -1,6 +1,6 @@
 import type { ConditionText } from '../../../api/conditions.ts';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
-import { listSome } from '../../../base/list-some.ts';
+import { formatTruncatedList } from '../../../base/format-truncated-list.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 
 /** What the host sees of a running instance's workload. */
@@ -51,7 +51,7 @@ export function listHealthProblems(
   if (full.length > 0)
     troubles.push({
       reason: 'DiskAlmostFull',
-      message: `less than a tenth of the space is available on ${listSome(full)}; delete files, or enlarge the disk or its pool`,
+      message: `less than a tenth of the space is available on ${formatTruncatedList(full)}; delete files, or enlarge the disk or its pool`,
     });
   if (hasLostLxcfs)
     troubles.push({

@@ -1,8 +1,8 @@
 import { configMaps, secrets, type ConfigMap, type Secret } from '../../../api/builtin.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
-import { listReferences, type Reference } from '../../../api/instance/inputs.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
+import { listReferences, type SecretOrConfigMapRef } from '../../../api/instance/inputs.ts';
 import { formatKey, keyOf, type Resource } from '../../../api/resource.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Informer } from '../../../runtime/informer.ts';
@@ -47,7 +47,7 @@ export class InputSources {
   ): Promise<ResolvedInputs> {
     const key = keyOf(instance);
     const { namespace = '' } = instance.metadata;
-    const fields = expandPresent(instance, getProfile);
+    const fields = expandWithExistingProfiles(instance, getProfile);
     const watches = new Set(listReferences(fields).map((reference) => this.#watch(namespace, reference)));
     for (const { users } of watches) users.add(key);
     this.release(key, watches);
@@ -66,7 +66,7 @@ export class InputSources {
     }
   }
 
-  #watch(namespace: string, { kind, name }: Reference): Watch {
+  #watch(namespace: string, { kind, name }: SecretOrConfigMapRef): Watch {
     const id = `${kind}/${namespace}/${name}`;
     const known = this.#watches.get(id);
     if (known !== undefined) return known;

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import type { ConfigMap, Secret } from '../../../api/builtin.ts';
 import type { InstanceCloudInit, InstanceFile } from '../../../api/generated/instance.ts';
-import { readReference, seedFields, type InputFields, type Reference } from '../../../api/instance/inputs.ts';
+import { readReference, cloudInitSeedFields, type InputFields, type SecretOrConfigMapRef } from '../../../api/instance/inputs.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import type { InputFile, InputValues } from '../driver.ts';
 
 /** Returns undefined if the object does not exist, and `unknown` if this member could not read it yet. */
-export type GetSource = (reference: Reference) => ConfigMap | Secret | 'unknown' | undefined;
+export type GetSource = (reference: SecretOrConfigMapRef) => ConfigMap | Secret | 'unknown' | undefined;
 
 export interface ResolvedInputs {
   /** The resolved values, without the parts that could not be resolved. */
@@ -116,7 +116,7 @@ function describeExcess(name: string): InputError {
 }
 
 function resolveSeed(cloudInit: InstanceCloudInit, getSource: GetSource): NonNullable<InputValues['seed']> {
-  const files = seedFields.flatMap(([field, file]) => {
+  const files = cloudInitSeedFields.flatMap(([field, file]) => {
     const from = cloudInit[`${field}From`];
     const text = from && readText(readReference(from), getSource);
     return text === undefined ? [] : [[file, text] as const];
@@ -133,7 +133,7 @@ function resolveSeed(cloudInit: InstanceCloudInit, getSource: GetSource): NonNul
   };
 }
 
-function readSshKeys(reference: Reference, getSource: GetSource): string {
+function readSshKeys(reference: SecretOrConfigMapRef, getSource: GetSource): string {
   const text = readText(reference, getSource) ?? '';
   const index = text.split('\n').findIndex((line) => !sshKeyLine.test(line));
   if (index < 0) return text;
@@ -171,17 +171,17 @@ function resolveFiles(
   return [...files.values()];
 }
 
-function readText(reference: Reference, getSource: GetSource): string | undefined {
+function readText(reference: SecretOrConfigMapRef, getSource: GetSource): string | undefined {
   const content = pickKey(reference, readKeys(reference, getSource));
   return content && toText(reference, content);
 }
 
-function toText(reference: Reference, content: Buffer): string {
+function toText(reference: SecretOrConfigMapRef, content: Buffer): string {
   if (isUtf8(content) && !content.includes(0)) return content.toString();
   throw new InputError(`${describe(reference)} is not UTF-8 text without NUL; use files for binary data`);
 }
 
-function readKeys(reference: Reference, getSource: GetSource): ReadonlyMap<string, Buffer> {
+function readKeys(reference: SecretOrConfigMapRef, getSource: GetSource): ReadonlyMap<string, Buffer> {
   const { kind, name, optional } = reference;
   const source = getSource(reference);
   if (source === 'unknown')
@@ -195,13 +195,13 @@ function readKeys(reference: Reference, getSource: GetSource): ReadonlyMap<strin
 }
 
 function pickKey(
-  { kind, name, key = '', optional }: Reference,
+  { kind, name, key = '', optional }: SecretOrConfigMapRef,
   keys: ReadonlyMap<string, Buffer>,
 ): Buffer | undefined {
   if (keys.has(key) || optional === true) return keys.get(key);
   throw new InputError(`${kind} "${name}" has no key "${key}"; add it, or set optional`, 'KeyNotFound');
 }
 
-function describe({ kind, name, key = '' }: Reference): string {
+function describe({ kind, name, key = '' }: SecretOrConfigMapRef): string {
   return `key "${key}" of ${kind} "${name}"`;
 }

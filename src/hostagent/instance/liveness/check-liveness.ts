@@ -1,16 +1,16 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
-import { findLiveRequest } from '../../../api/link/live-transfer.ts';
-import type { Uses } from '../instance-tools.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
+import { findLiveTransferRequest } from '../../../api/link/live-transfer.ts';
+import type { PickTools } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
-import { findLivenessFailure, findRestart, isWantedUp } from '../plan-with-restarts.ts';
+import { findLivenessFailure, findRestartOperation, shouldBeRunning } from '../plan-with-restarts.ts';
 
 /** Sets `pass.livenessFailure` when this run has reached its failure threshold, and otherwise `pass.livenessRecheckMs`. */
-export function checkLiveness({ clock, liveness: probes }: Uses<'clock' | 'liveness'>, pass: Pass): void {
+export function checkLiveness({ clock, liveness: probes }: PickTools<'clock' | 'liveness'>, pass: Pass): void {
   const { hostName, observed, stored, world } = pass;
-  const { isMachine = false, liveness } = expandPresent(stored, world.getProfile);
+  const { isMachine = false, liveness } = expandWithExistingProfiles(stored, world.getProfile);
   const startedAtMs = observed?.startedAtMs;
   if (liveness === undefined || startedAtMs === undefined || !staysUp(pass) || isSuspended(pass)) {
     probes.forget(hostName);
@@ -34,13 +34,13 @@ function staysUp(pass: Pass): boolean {
   const { observed, stored } = pass;
   if (observed?.state !== 'Running' || observed.stopRequestedAtMs !== undefined) return false;
   return (
-    isWantedUp(pass) && (findRestart(stored, observed) ?? findLivenessFailure(stored, observed)) === undefined
+    shouldBeRunning(pass) && (findRestartOperation(stored, observed) ?? findLivenessFailure(stored, observed)) === undefined
   );
 }
 
 /** A probe is not meaningful while an instance is frozen, moving or being set up. */
 function isSuspended({ observed, stored }: Pass): boolean {
   const isFrozen = observed?.isFrozen === true || wantsFrozen(stored.spec);
-  const isMoving = (stored.status?.move ?? findLiveRequest(stored)) !== undefined;
+  const isMoving = (stored.status?.move ?? findLiveTransferRequest(stored)) !== undefined;
   return isFrozen || isMoving || findCondition(stored.status, 'Ready')?.reason === 'CloudInitRunning';
 }

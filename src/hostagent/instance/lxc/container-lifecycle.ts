@@ -4,20 +4,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
-import { countIds, idsOfOwner, type IdMap } from '../../id-map.ts';
+import { idCountFromOwnerGid, idMapFromOwner, type IdMap } from '../../id-map.ts';
 import type { RuntimeSpec } from '../driver.ts';
-import { InputStore } from '../backend/input-store.ts';
-import { refuseDefinition } from '../backend/refuse-definition.ts';
-import { limitTogether } from '../../cgroup/host-share.ts';
+import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
+import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';
+import { applyCombinedLimits } from '../../cgroup/host-share.ts';
 import { attachmentsOf } from './lxc-state.ts';
 import type { LxcInfo } from './lxc-output.ts';
 import type { CpuBalancer } from './cpus/cpu-balancer.ts';
 import type { GuestSockets } from './guest-socket/guest-sockets.ts';
 import { prepareBoot, type PrepareBootDeps, type StartStep } from './prepare-boot.ts';
 import { bootsFile } from './count-boots.ts';
-import { complaintsFile, exitCodeFile } from './lxc-tools.ts';
+import { hotplugStderrFile, exitCodeFile } from './lxc-tools.ts';
 import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
-import { removeInterceptionSocket } from './kernel/prepare-kernel.ts';
+import { removeInterceptionSocket } from './kernel/prepare-sysctls-and-seccomp.ts';
 import { removeRemappedRoot } from './kernel/remap-root.ts';
 
 export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBootDeps {
@@ -46,7 +46,7 @@ export class ContainerLifecycle {
       await this.#deps.states.save(spec.name, isThere ? { spec, start } : { spec });
       return;
     }
-    refuseDefinition(state.spec, spec);
+    refuseConflictingDefinition(state.spec, spec);
     if (!isDeepStrictEqual(state.spec, spec)) await this.#deps.states.save(spec.name, { ...state, spec });
   }
 
@@ -69,7 +69,7 @@ export class ContainerLifecycle {
     using pinned = await this.#deps.cpus.reserve(spec);
     const withCpus = { ...spec, limits: pinned.limits };
     const boot = await prepareBoot(this.#deps, withCpus, { ...step, ids, isStoredAsInside }, signal);
-    for (const file of [bootsFile, complaintsFile, exitCodeFile])
+    for (const file of [bootsFile, hotplugStderrFile, exitCodeFile])
       await rm(join(directory, name, file), { force: true });
     const bootId = await readBootId();
     const start = {
@@ -119,7 +119,7 @@ export class ContainerLifecycle {
         throw hostErrorFrom(error, `opening the root file system of ${name}: looking at ${rootfs}`);
       });
     const [owner = 0, group = 0, root = 0] = owners;
-    const ids = idsOfOwner(this.#deps.host.idMap, owner, countIds(owner, group));
+    const ids = idMapFromOwner(this.#deps.host.idMap, owner, idCountFromOwnerGid(owner, group));
     return { ids, isStoredAsInside: root < ids.base };
   }
 
@@ -156,7 +156,7 @@ export class ContainerLifecycle {
       this.#deps.tools.removeLinks([...linksOf(observed.spec), ...linksOf(observed.runsWith)], signal),
       this.#deps.cgroup.remove(name, cgroups),
       this.#deps.confinement.remove(name),
-      new InputStore(join(this.#deps.directory, name)).remove(this.#deps.commands, signal),
+      new SecretFilesTmpfs(join(this.#deps.directory, name)).remove(this.#deps.commands, signal),
       removeRemappedRoot(join(this.#deps.directory, name)),
       removeInterceptionSocket(join(this.#deps.directory, name)),
     ]);
@@ -169,7 +169,7 @@ export class ContainerLifecycle {
     const { cgroups, share } = this.#deps.host;
     const missing = (['memory', 'pids'] as const).filter((controller) => cgroups[controller] === undefined);
     const known = [...this.#deps.states.list().values()].flatMap(({ cgroups = [] }) => cgroups);
-    const problems = await limitTogether(await this.#deps.cgroup.list(known), share);
+    const problems = await applyCombinedLimits(await this.#deps.cgroup.list(known), share);
     return [...missing.map((controller) => `this host has no ${controller} cgroup controller`), ...problems];
   }
 }

@@ -4,10 +4,10 @@ import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import { identifyParent, identifyProcess, isAlive, readBootId } from '../../exec/process-identity.ts';
 import type { InstanceObservation } from '../driver.ts';
-import { limitCgroupsBelow } from '../../cgroup/cgroup-files.ts';
+import { limitDescendantCgroups } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup } from '../../cgroup/cgroup-places.ts';
 import type { LxcStart, LxcState } from './lxc-state.ts';
-import type { LxcStates } from './lxc-states.ts';
+import type { LxcStateCache } from './lxc-state-cache.ts';
 import type { LxcInfo } from './lxc-output.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { exitCodeFile, type LxcTools } from './lxc-tools.ts';
@@ -15,7 +15,7 @@ import type { RunningContainers } from './running-containers.ts';
 
 export interface ContainerObserverDeps {
   readonly directory: string;
-  readonly states: LxcStates;
+  readonly states: LxcStateCache;
   readonly tools: LxcTools;
   readonly cgroup: MemberCgroup;
   readonly running: RunningContainers;
@@ -129,7 +129,7 @@ export class ContainerObserver {
     ]);
     // The limit is set above the cgroup that the container can write, and before the state is saved, so that an
     // interrupted start repeats it.
-    await limitCgroupsBelow(cgroups);
+    await limitDescendantCgroups(cgroups);
     const isFirst = state.init === undefined;
     const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
     const running = {

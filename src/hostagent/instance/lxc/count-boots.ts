@@ -7,7 +7,7 @@ export const bootsFile = 'last-boot';
  * ten seconds between boots fails, and the restart policy decides when the container starts again. These lines
  * start no program. On a full disk nothing is counted, and the container still boots.
  */
-export const countBootsLines = `boots="\${0%/*}/${bootsFile}"
+export const rebootLoopGuardLines = `boots="\${0%/*}/${bootsFile}"
 IFS=. read -r now _ </proc/uptime
 { read -r last count <"$boots"; } 2>/dev/null && [ $((now - last)) -lt 10 ] || count=0
 { echo "$now $((count + 1))" >"$boots"; } 2>/dev/null

@@ -1,5 +1,5 @@
 import { normalizePath } from '../../../api/instance/device-paths.ts';
-import type { Attachment, Attachments, NodeAttachment } from '../../device/driver.ts';
+import type { Attachment, Attachments, DeviceNodeAttachment } from '../../device/driver.ts';
 
 const miscMajor = 10;
 
@@ -10,7 +10,7 @@ const miscMajor = 10;
 const nodes = [
   { target: '/dev/fuse', minor: 229 },
   { target: '/dev/net/tun', minor: 200 },
-].map((node): NodeAttachment => ({
+].map((node): DeviceNodeAttachment => ({
   kind: 'node',
   isBlock: false,
   major: miscMajor,
@@ -22,12 +22,12 @@ const nodes = [
 
 /** The devices that LXD gives to every container, except those that the instance defines itself. */
 export function listDefaultDevices({ defaults: _former, ...own }: Attachments): Attachments {
-  const covered = findDefaultsAt(Object.values(own).flat());
+  const covered = findDefaultDevicesAtPaths(Object.values(own).flat());
   return { defaults: nodes.filter((node) => !covered.includes(node)) };
 }
 
 /** Returns the default devices at the paths of these attachments. */
-export function findDefaultsAt(attachments: readonly Attachment[]): readonly NodeAttachment[] {
+export function findDefaultDevicesAtPaths(attachments: readonly Attachment[]): readonly DeviceNodeAttachment[] {
   return nodes.filter(({ target }) =>
     attachments.some((one) => 'target' in one && normalizePath(one.target) === target),
   );

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Attachment, Attachments } from '../../device/driver.ts';
-import { lockOf } from './plug-devices.ts';
+import { helperLockFileOf } from './plug-devices.ts';
 
 export interface ProxyProcess {
   /** The device's ID. */
@@ -10,7 +10,7 @@ export interface ProxyProcess {
 }
 
 /** The processes that were last started for a container's proxies, TPMs and file systems. `directory` is the container's own. */
-export async function listProxies(
+export async function listDeviceHelpers(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
@@ -19,7 +19,7 @@ export async function listProxies(
     .map(async (attachment): Promise<readonly ProxyProcess[]> => {
       const id = findServedId(attachment);
       if (id === undefined) return [];
-      const pid = Number(await readFile(lockOf({ id }, directory), 'utf8').catch(() => ''));
+      const pid = Number(await readFile(helperLockFileOf({ id }, directory), 'utf8').catch(() => ''));
       // Earlier releases did not record a proxy's PID.
       return pid > 0 || attachment.kind === 'directory' ? [{ id, pid }] : [];
     });
@@ -32,14 +32,14 @@ function findServedId(attachment: Attachment): string | undefined {
 }
 
 /** Returns the helpers whose process has exited while the container still runs. */
-export async function findEndedProxies(
+export async function findExitedDeviceHelpers(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
-  const looks = (await listProxies(attachments, directory)).map(async (proxy) => {
+  const looks = (await listDeviceHelpers(attachments, directory)).map(async (proxy) => {
     const command = await readFile(`/proc/${proxy.pid}/cmdline`, 'utf8').catch(() => '');
     // The PID may have been reused.
-    return command.includes(lockOf(proxy, directory)) ? undefined : proxy;
+    return command.includes(helperLockFileOf(proxy, directory)) ? undefined : proxy;
   });
   return (await Promise.all(looks)).filter((ended) => ended !== undefined);
 }

@@ -18,7 +18,7 @@ import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { Attachment, Attachments } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { nameGeneration, type InputStore } from '../backend/input-store.ts';
+import { nameVersionDirectory, type SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
 import type { InputFile, InputValues } from '../driver.ts';
 
 /** The directories that a container was started with, and its ID map. */
@@ -33,7 +33,7 @@ const runTmpfs: Attachment = { kind: 'tmpfs', target: '/run', sizeBytes: 1_024 *
 
 /** Writes the files for a start, and returns their read-only mounts. `needsRun`: the container has an init, and no disk at /run. */
 export async function prepareInputFiles(
-  store: InputStore,
+  store: SecretFilesTmpfs,
   values: InputValues,
   mounts: FileMounts,
   needsRun: boolean,
@@ -78,7 +78,7 @@ export async function checkFileDirectory(
 }
 
 /** A directory that the spec no longer names is emptied. */
-export async function updateInputFiles(store: InputStore, { directories }: InputValues): Promise<void> {
+export async function updateInputFiles(store: SecretFilesTmpfs, { directories }: InputValues): Promise<void> {
   const file = join(store.directory, mountsFile);
   if (!(await isAccessible(file))) return;
   const { paths, ranges } = JSON.parse(await readFile(file, 'utf8')) as FileMounts; // this module wrote the file
@@ -88,7 +88,7 @@ export async function updateInputFiles(store: InputStore, { directories }: Input
   }
 }
 
-function baseOf({ directory }: InputStore, path: string): string {
+function baseOf({ directory }: SecretFilesTmpfs, path: string): string {
   return join(directory, 'files', sha256Hex(path));
 }
 
@@ -97,13 +97,13 @@ function baseOf({ directory }: InputStore, path: string): string {
  * changes all files. Everything is built where the container cannot see it. The next update finishes an interrupted one.
  */
 async function publish(
-  store: InputStore,
+  store: SecretFilesTmpfs,
   base: string,
   files: readonly InputFile[],
   ranges: readonly IdRange[],
 ): Promise<void> {
   const draft = join(store.directory, 'draft');
-  const generation = nameGeneration(files);
+  const generation = nameVersionDirectory(files);
   const place = async (name: string, create: () => Promise<void>): Promise<void> => {
     await rm(draft, { recursive: true, force: true });
     await create();

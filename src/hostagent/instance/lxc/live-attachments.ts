@@ -1,15 +1,15 @@
 import type { Attachment, Attachments } from '../../device/driver.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { withRevert } from '../../exec/revert.ts';
-import { findDefaultsAt } from './default-devices.ts';
+import { findDefaultDevicesAtPaths } from './default-devices.ts';
 import { isSocketWithin, listKeptMounts, listMountPoints } from './nested-attachments.ts';
-import { keepingMounts, plugCommand, unplugCommand, type PlugPlaces } from './plug-devices.ts';
+import { withPreservedMounts, plugCommand, unplugCommand, type HotplugPaths } from './plug-devices.ts';
 
 /** A running container, as it is recorded before a change. */
 export interface LiveContainer {
   readonly commands: CommandRunner;
   readonly pid: string;
-  readonly places: PlugPlaces;
+  readonly places: HotplugPaths;
   readonly attachments: Attachments;
   /**
    * The IDs of the instance's devices. The other keys of `attachments` are Muster's own mounts, such as the default
@@ -28,7 +28,7 @@ export async function attachLive(
   const { commands, pid, places } = container;
   const { defaults = [] } = container.attachments;
   const present = defaults.flatMap(listMountPoints);
-  const replaced = findDefaultsAt(attachments).filter(({ target }) => present.includes(target));
+  const replaced = findDefaultDevicesAtPaths(attachments).filter(({ target }) => present.includes(target));
   const lost: string[] = [];
   await withRevert(async (revert) => {
     for (const node of replaced) {
@@ -57,8 +57,8 @@ export async function detachLive(
   const lost: string[] = [];
   for (const one of gone.filter((attachment) => attachment.kind !== 'nic'))
     lost.push(...(await runKeeping(container, id, one, unplugCommand(one, pid, places), signal)));
-  const covered = findDefaultsAt(Object.values(others).flat());
-  for (const node of findDefaultsAt(gone).filter((one) => !covered.includes(one)))
+  const covered = findDefaultDevicesAtPaths(Object.values(others).flat());
+  for (const node of findDefaultDevicesAtPaths(gone).filter((one) => !covered.includes(one)))
     await commands.run(plugCommand(node, pid, places), signal);
   return repairNested({ ...container, attachments: others }, gone, lost, signal);
 }
@@ -73,7 +73,7 @@ async function runKeeping(
 ): Promise<readonly string[]> {
   const [target] = 'target' in attachment ? listMountPoints(attachment) : [];
   const kept = target === undefined ? [] : listKeptMounts(attachments, id, target);
-  const output = await commands.run(keepingMounts(command, kept), signal);
+  const output = await commands.run(withPreservedMounts(command, kept), signal);
   return output.split('\n').filter((path) => kept.includes(path));
 }
 

@@ -1,19 +1,19 @@
 import { withheldCapabilities } from '../../../api/instance/capabilities.ts';
-import type { Attachments, NodeAttachment } from '../../device/driver.ts';
+import type { Attachments, DeviceNodeAttachment } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { IdMap } from '../../id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
-import { providedDirectory } from './application/network-script.ts';
+import { injectedFilesDirectory } from './application/network-script.ts';
 import type { Launch } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { limitSettings } from '../../cgroup/limit-settings.ts';
+import { limitsToCgroupSettings } from '../../cgroup/limits-to-cgroup-settings.ts';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
-import type { KernelPlaces } from './kernel/prepare-kernel.ts';
+import type { SysctlAndSeccompPaths } from './kernel/prepare-sysctls-and-seccomp.ts';
 import type { RemappedRoot } from './kernel/remap-root.ts';
 import { listIdRanges } from './kernel/container-ids.ts';
 
-export interface LxcPlaces {
+export interface LxcConfigPaths {
   /** Directory of this container: configuration, logs, state. */
   readonly directory: string;
   /** The program that attaches its devices; see `buildBootScript`. */
@@ -32,14 +32,14 @@ export interface LxcPlaces {
   readonly appArmorLabel?: string | undefined;
   /** The mount point of lxcfs, if it runs. */
   readonly lxcfs?: string | undefined;
-  readonly kernel?: KernelPlaces;
+  readonly kernel?: SysctlAndSeccompPaths;
   readonly remapped?: RemappedRoot | undefined;
   /** Set for a container without an init. */
   readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
 
 /** Returns a container's complete configuration file. It refers to no other configuration except the seccomp profile. */
-export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: LxcPlaces): string {
+export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: LxcConfigPaths): string {
   const entries: readonly (readonly [string, string])[] = [
     ['lxc.uts.name', spec.hostname],
     ...rootEntries(spec, places),
@@ -61,7 +61,7 @@ export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: Lx
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],
     ['lxc.cgroup.dir.container', `${places.cgroup}/${payloadCgroup}`],
-    ...limitSettings(spec.limits, { ...host, disk: places.disk }).map(
+    ...limitsToCgroupSettings(spec.limits, { ...host, disk: places.disk }).map(
       ({ version, file, value }) => [`lxc.cgroup${version === 'v2' ? '2' : ''}.${file}`, value] as const,
     ),
     ['lxc.hook.start-host', `'${places.plugDevices}'`],
@@ -90,7 +90,7 @@ export function formatRawLines({ rawLxc = [] }: Pick<RuntimeSpec, 'rawLxc'>): st
 
 function rootEntries(
   { rootfs }: RuntimeSpec,
-  { remapped }: LxcPlaces,
+  { remapped }: LxcConfigPaths,
 ): readonly (readonly [string, string])[] {
   if (remapped === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];
   // When the start-host hook runs, the container has its own copy of the mount. The post-stop hook covers
@@ -107,7 +107,7 @@ function idEntry({ type, inside, host, count }: IdRange): readonly [string, stri
 
 function seccompEntries(
   { seccompProfile }: InstanceHost,
-  { kernel }: LxcPlaces,
+  { kernel }: LxcConfigPaths,
 ): readonly (readonly [string, string])[] {
   const { profile = seccompProfile, socket } = kernel?.interception ?? {};
   return [
@@ -124,7 +124,7 @@ const lxcfsFiles = [
 ];
 
 /** The mounts are optional: a container that reboots after lxcfs has stopped sees the host's files. */
-function lxcfsEntries({ lxcfs }: LxcPlaces): readonly (readonly [string, string])[] {
+function lxcfsEntries({ lxcfs }: LxcConfigPaths): readonly (readonly [string, string])[] {
   if (lxcfs === undefined) return [];
   const source = lxcfs.replaceAll(
     /[\t \\]/g,
@@ -133,10 +133,10 @@ function lxcfsEntries({ lxcfs }: LxcPlaces): readonly (readonly [string, string]
   return lxcfsFiles.map((file) => ['lxc.mount.entry', `${source}/${file} ${file} none bind,optional 0 0`]);
 }
 
-function startEntries({ launch }: LxcPlaces): readonly (readonly [string, string])[] {
+function startEntries({ launch }: LxcConfigPaths): readonly (readonly [string, string])[] {
   if (launch === undefined) return [];
   return [
-    ['lxc.init.cmd', `${providedDirectory}/launch`],
+    ['lxc.init.cmd', `${injectedFilesDirectory}/launch`],
     ['lxc.signal.halt', `${launch.stopSignal}`],
   ];
 }
@@ -172,10 +172,10 @@ function nodeRules(attachments: Attachments): readonly (readonly [string, string
   const nodes = Object.values(attachments)
     .flat()
     .filter((attachment) => attachment.kind === 'node');
-  return nodes.map(nodeRule).flatMap(allow);
+  return nodes.map(deviceCgroupRule).flatMap(allow);
 }
 
-export function nodeRule({ isBlock, major, minor }: NodeAttachment): string {
+export function deviceCgroupRule({ isBlock, major, minor }: DeviceNodeAttachment): string {
   return `${isBlock ? 'b' : 'c'} ${major}:${minor} rwm`;
 }
 

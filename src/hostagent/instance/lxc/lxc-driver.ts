@@ -8,7 +8,7 @@ import { isAlive } from '../../exec/process-identity.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
 import type { Session, SessionRunner } from '../../exec/session.ts';
 import type {
-  FileWork,
+  FileOperation,
   InputValues,
   InstanceDriver,
   InstanceObservation,
@@ -23,8 +23,8 @@ import { parseInstanceHostName } from '../names.ts';
 import { cgroupBaseOf, listCgroupRoots } from '../../cgroup/cgroup-places.ts';
 import { buildAttachNicScript } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { LxcStates } from './lxc-states.ts';
-import { InputStore } from '../backend/input-store.ts';
+import { LxcStateCache } from './lxc-state-cache.ts';
+import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
 import { updateInputFiles } from './input-files.ts';
 import { hasListener } from '../backend/has-listener.ts';
 import { MemberCgroup } from '../../cgroup/member-cgroup.ts';
@@ -32,7 +32,7 @@ import { watchContainers } from './watch-containers.ts';
 import { createLxcTools } from './lxc-tools.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
-import { describeConnection, describeConsole, describeFiles, describeSession } from './describe-session.ts';
+import { buildPortForwardCommand, buildConsoleCommand, buildFileAccessCommand, buildExecCommand } from './build-exec-command.ts';
 import { ConsoleLogs } from '../backend/console-log/console-logs.ts';
 import { readLog } from '../backend/console-log/read-log.ts';
 import { setUpNic } from './application/set-up-nic.ts';
@@ -73,7 +73,7 @@ class LxcDriver implements InstanceDriver {
   readonly #deps: LxcDriverDeps;
   readonly #observer: ContainerObserver;
   readonly #lifecycle: ContainerLifecycle;
-  readonly #states: LxcStates;
+  readonly #states: LxcStateCache;
   readonly #processes: ProcessWatch;
   readonly #running: RunningContainers;
   readonly #cpus: CpuBalancer;
@@ -85,7 +85,7 @@ class LxcDriver implements InstanceDriver {
     const tools = createLxcTools(deps.commands, deps.directory);
     const cgroup = deps.cgroup ?? new MemberCgroup(cgroupBaseOf(deps.directory), listCgroupRoots);
     this.#logs = new ConsoleLogs(deps);
-    this.#states = new LxcStates(deps.directory);
+    this.#states = new LxcStateCache(deps.directory);
     this.#processes = new ProcessWatch(deps.clock);
     const parts = { ...deps, states: this.#states, tools, cgroup };
     this.#running = new RunningContainers(parts);
@@ -148,7 +148,7 @@ class LxcDriver implements InstanceDriver {
 
   async supply(name: string, values: InputValues | undefined, signal: AbortSignal): Promise<void> {
     const { commands, directory } = this.#deps;
-    const store = new InputStore(join(directory, name));
+    const store = new SecretFilesTmpfs(join(directory, name));
     if (values === undefined) await store.remove(commands, signal);
     else await updateInputFiles(store, await store.write(commands, values, signal));
   }
@@ -205,7 +205,7 @@ class LxcDriver implements InstanceDriver {
     const spec = await this.#findRunning(name, signal);
     const surroundings = (await this.#states.load(name))?.start?.surroundings;
     return this.#deps.sessions.open(
-      describeSession(this.#deps.directory, spec, program, surroundings),
+      buildExecCommand(this.#deps.directory, spec, program, surroundings),
       signal,
     );
   }
@@ -213,7 +213,7 @@ class LxcDriver implements InstanceDriver {
   async console(name: string, signal: AbortSignal): Promise<Session> {
     await this.#findRunning(name, signal);
     try {
-      return await this.#deps.sessions.open(describeConsole(this.#deps.directory, name), signal);
+      return await this.#deps.sessions.open(buildConsoleCommand(this.#deps.directory, name), signal);
     } catch (error) {
       signal.throwIfAborted();
       throw new HostError('InUse', `attaching to the console of ${name}`, { cause: error });
@@ -227,7 +227,7 @@ class LxcDriver implements InstanceDriver {
   async connect(name: string, port: number, signal: AbortSignal): Promise<Session | undefined> {
     await this.#findRunning(name, signal);
     if (!(await this.isListening(name, port))) return undefined;
-    return this.#deps.sessions.open(describeConnection(this.#deps.directory, name, port), signal);
+    return this.#deps.sessions.open(buildPortForwardCommand(this.#deps.directory, name, port), signal);
   }
 
   limitTogether(): Promise<readonly string[]> {
@@ -254,7 +254,7 @@ class LxcDriver implements InstanceDriver {
     return readLog({ logs: this.#logs, clock: this.#deps.clock }, name, options, signal);
   }
 
-  readonly files = async (name: string, work: FileWork, signal: AbortSignal): Promise<Session> => {
+  readonly files = async (name: string, work: FileOperation, signal: AbortSignal): Promise<Session> => {
     const { directory, sessions } = this.#deps;
     const observed = await this.observe(name, signal);
     const spec = observed?.spec;
@@ -263,10 +263,10 @@ class LxcDriver implements InstanceDriver {
     if (observed?.state === 'Stopped') {
       const { ids, isStoredAsInside } = await this.#lifecycle.readIds(spec, signal);
       const stored = isStoredAsInside ? { ...ids, base: 0 } : ids;
-      return sessions.open(describeFiles(work, { rootfs: { directory: spec.rootfs, ids: stored } }), signal);
+      return sessions.open(buildFileAccessCommand(work, { rootfs: { directory: spec.rootfs, ids: stored } }), signal);
     }
     requireRunning(name, observed);
-    return sessions.open(describeFiles(work, { container: { directory, name, user: 0, group: 0 } }), signal);
+    return sessions.open(buildFileAccessCommand(work, { container: { directory, name, user: 0, group: 0 } }), signal);
   };
 
   async #findRunning(name: string, signal: AbortSignal): Promise<RuntimeSpec> {

@@ -28,7 +28,7 @@ const startTimeoutMs = 60_000;
 const killTimeoutMs = 15_000;
 const logFileName = 'lxc.log';
 /** Receives the error output of `plugDevices`. */
-export const complaintsFile = 'devices.log';
+export const hotplugStderrFile = 'devices.log';
 /** Written by the monitor of a container that was started with `recordsExit`. */
 export const exitCodeFile = 'exit-code';
 
@@ -110,7 +110,7 @@ async function keepOneOlder(log: string): Promise<void> {
 async function explainFailure(error: unknown, name: string, directory: string): Promise<HostError> {
   const read = (file: string): Promise<string> => readFile(join(directory, file), 'utf8').catch(() => '');
   // The hook's own output is preferred, because liblxc logs only that a hook has failed.
-  const reason = (await read(complaintsFile)).trim() || parseLxcFailure(await read(logFileName));
+  const reason = (await read(hotplugStderrFile)).trim() || parseLxcFailure(await read(logFileName));
   const doing = `starting container ${name}${reason === undefined ? '' : `: ${reason}`}`;
   return new HostError(isHostError(error) ? error.code : 'CommandFailed', doing, { cause: error });
 }

@@ -13,16 +13,16 @@ import type {
 import type { Command } from '../../exec/command.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { findLedger } from '../../host-paths.ts';
+import { findHostPathLedger } from '../../host-paths.ts';
 import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.ts';
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
-import { countBootsLines } from './count-boots.ts';
+import { rebootLoopGuardLines } from './count-boots.ts';
 import { isSocketWithin, listMountPoints, sortForBoot } from './nested-attachments.ts';
 
 /** The compiled `muster-plug`; `native/muster-plug/muster-plug.c` describes it. */
 export const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
 
-export interface PlugPlaces {
+export interface HotplugPaths {
   /** Holds the rules of each interface. */
   readonly ports: string;
   /** This container's directory. */
@@ -35,7 +35,7 @@ export interface PlugPlaces {
 export function plugCommand(
   attachment: Attachment,
   pid: string,
-  { ports, own, volume }: PlugPlaces,
+  { ports, own, volume }: HotplugPaths,
 ): Command {
   switch (attachment.kind) {
     case 'dataset':
@@ -58,13 +58,13 @@ export function plugCommand(
       if (server !== undefined)
         return {
           program: plugProgram,
-          args: ['served', pid, flags, target, lockOf(server, own), ...server.words],
+          args: ['served', pid, flags, target, helperLockFileOf(server, own), ...server.words],
         };
       return withLedger(own, ['directory', pid, flags, base, source, target]);
     }
     case 'proxy': {
       const { side, listen, connect, namesClient, natRules, mode = '755' } = attachment;
-      const lock = lockOf(attachment, own);
+      const lock = helperLockFileOf(attachment, own);
       const words = [side, listen, connect, lock, formatFlags({ p: namesClient }), mode];
       return withLedger(own, ['proxy', pid, ...words].concat(natRules ?? []));
     }
@@ -72,7 +72,7 @@ export function plugCommand(
       const { stateFile, path, resourceManagerPath } = attachment;
       return {
         program: plugProgram,
-        args: ['tpm', pid, volume, stateFile, lockOf(attachment, own), path, resourceManagerPath],
+        args: ['tpm', pid, volume, stateFile, helperLockFileOf(attachment, own), path, resourceManagerPath],
       };
     }
     case 'tmpfs':
@@ -87,11 +87,11 @@ export function plugCommand(
 
 /** Passes the helper the file that records the granted directories. Its commands that open a host path need that file. */
 function withLedger(own: string, args: readonly string[]): Command {
-  return { program: plugProgram, args: ['ledger', findLedger(own), ...args] };
+  return { program: plugProgram, args: ['ledger', findHostPathLedger(own), ...args] };
 }
 
 /** Makes a command that mounts or unmounts keep these other mounts. It then prints those below its target that are missing. */
-export function keepingMounts({ program, args }: Command, paths: readonly string[]): Command {
+export function withPreservedMounts({ program, args }: Command, paths: readonly string[]): Command {
   return { program, args: paths.length === 0 ? args : ['keeping', `${paths.length}`, ...paths, ...args] };
 }
 
@@ -125,17 +125,17 @@ function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
 export function unplugCommand(
   attachment: Exclude<Attachment, { kind: 'nic' }>,
   pid: string,
-  { own }: PlugPlaces,
+  { own }: HotplugPaths,
 ): Command {
   if (attachment.kind === 'dataset') return takeBackCommand(attachment, pid);
   if (attachment.kind === 'proxy') {
     const { listen, side } = attachment;
     const socket = hasSocketFile(attachment) ? [listen, ...(side === 'host' ? [] : [pid])] : [];
-    return withLedger(own, ['unproxy', lockOf(attachment, own), ...socket]);
+    return withLedger(own, ['unproxy', helperLockFileOf(attachment, own), ...socket]);
   }
   if (attachment.kind === 'tpm') {
     const { path, resourceManagerPath } = attachment;
-    return { program: plugProgram, args: ['untpm', pid, lockOf(attachment, own), path, resourceManagerPath] };
+    return { program: plugProgram, args: ['untpm', pid, helperLockFileOf(attachment, own), path, resourceManagerPath] };
   }
   return { program: plugProgram, args: ['unplug', pid, attachment.target] };
 }
@@ -145,7 +145,7 @@ function hasSocketFile({ listen }: ProxyAttachment): boolean {
 }
 
 /** Returns the lock file of the process that serves a proxy, a TPM or a file system. It contains that process's PID. */
-export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): string {
+export function helperLockFileOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): string {
   return join(directory, `${id}.lock`);
 }
 
@@ -154,7 +154,7 @@ export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): 
  * after creating the namespaces and before starting init. A container therefore always boots with its current devices.
  * liblxc runs it again when the container has exited but its namespaces still exist, to take back the host's resources.
  */
-export function buildBootScript(attachments: Attachments, places: PlugPlaces, complaints: string): string {
+export function buildBootScript(attachments: Attachments, places: HotplugPaths, complaints: string): string {
   const sorted = sortForBoot(attachments);
   const mountPoints = sorted.flatMap(listMountPoints);
   const commands = sorted.map((attachment) => {
@@ -162,7 +162,7 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
     if (attachment.kind !== 'proxy' || !isSocketWithin(attachment, mountPoints)) return line;
     // The boot must not fail if a mount leaves no place for the proxy's socket. The lock file then gets the hook's PID,
     // so the proxy counts as exited, and the agent attaches it again and reports the error.
-    return `${line} || echo $$ >${quote(lockOf(attachment, places.own))}`;
+    return `${line} || echo $$ >${quote(helperLockFileOf(attachment, places.own))}`;
   });
   const undoings = Object.values(attachments)
     .flat()
@@ -183,7 +183,7 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
     '  exit 0',
     'fi',
     `exec 2>${quote(complaints)}`,
-    countBootsLines,
+    rebootLoopGuardLines,
     buildLeaseCheck(join(leaseDirectoryOf(dirname(places.own)), basename(places.own))),
     'set -e',
     ...commands,

@@ -5,13 +5,13 @@ import { isAccessible } from '../../../base/is-accessible.ts';
 import { isLxcfsRunning } from '../../../base/lxcfs.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
-import { limitsDisk } from '../../cgroup/limit-settings.ts';
+import { hasDiskIoLimits } from '../../cgroup/limits-to-cgroup-settings.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { Attachments } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { seedDirectory } from '../backend/build-cloud-seed.ts';
-import { InputStore, withSeedInputs } from '../backend/input-store.ts';
+import { SecretFilesTmpfs, withSeedInputs } from '../backend/secret-files-tmpfs.ts';
 import type { CloudSeed, RuntimeSpec, InstanceStep, KernelSpec } from '../driver.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import type { Confinement } from './apparmor/confinement.ts';
@@ -24,9 +24,9 @@ import { findDisk } from './find-disk.ts';
 import { prepareGuestSocket } from './guest-socket/guest-files.ts';
 import { checkFileDirectory, prepareInputFiles } from './input-files.ts';
 import { findRootId, listIdRanges } from './kernel/container-ids.ts';
-import { prepareKernel } from './kernel/prepare-kernel.ts';
+import { prepareSysctlsAndSeccomp } from './kernel/prepare-sysctls-and-seccomp.ts';
 import { prepareRemappedRoot } from './kernel/remap-root.ts';
-import { formatRawLines, buildLxcConfig, type LxcPlaces } from './lxc-config.ts';
+import { formatRawLines, buildLxcConfig, type LxcConfigPaths } from './lxc-config.ts';
 import type { LxcStart } from './lxc-state.ts';
 import type { LxcTools } from './lxc-tools.ts';
 import { bootScriptFile, type RunningContainers } from './running-containers.ts';
@@ -48,7 +48,7 @@ export type StartStep = Extract<InstanceStep, { action: 'start' }>;
 export async function prepareBoot(
   { commands, host, cgroup, running, confinement, lxcfsDirectory, ...deps }: PrepareBootDeps,
   spec: RuntimeSpec,
-  { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcPlaces, 'ids' | 'isStoredAsInside'> & StartStep,
+  { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcConfigPaths, 'ids' | 'isStoredAsInside'> & StartStep,
   signal: AbortSignal,
 ): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
   const directory = join(deps.directory, spec.name);
@@ -56,14 +56,14 @@ export async function prepareBoot(
   if (spec.rawLxc !== undefined) await deps.tools.check(spec.name, formatRawLines(spec), signal);
   await prepareHost(commands, spec, signal);
   const [kernel, remapped, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
-    prepareKernel(directory, spec, host),
+    prepareSysctlsAndSeccomp(directory, spec, host),
     spec.hostIds === undefined || isStoredAsInside ? undefined : prepareRemappedRoot(directory, spec, ids),
     findLaunch(commands, spec, signal),
     isLxcfsRunning(lxcfsDirectory, (program, args, timeoutMs) =>
       commands.run({ program, args, timeoutMs }, signal),
     ),
     confinement.prepare(spec, signal),
-    limitsDisk(spec.limits) ? findDisk(commands, spec.rootfs, signal) : undefined,
+    hasDiskIoLimits(spec.limits) ? findDisk(commands, spec.rootfs, signal) : undefined,
   ]);
   const needsGenerator = appArmorLabel !== undefined && restrictsMounts(spec) && launch === undefined;
   const environment = { ...(needsGenerator && generatorEnvironment), ...spec.environment };
@@ -98,7 +98,7 @@ export async function prepareBoot(
   return { attachments: all, ...(surroundings && { surroundings }) };
 }
 
-interface BootFiles extends Pick<LxcPlaces, 'attachments' | 'ids'> {
+interface BootFiles extends Pick<LxcConfigPaths, 'attachments' | 'ids'> {
   readonly seed: CloudSeed | undefined;
   readonly launch: Launch | undefined;
 }
@@ -110,7 +110,7 @@ async function writeBootFiles(
   { attachments, ids, launch, seed: given }: BootFiles,
 ): Promise<Attachments> {
   const root = findRootId(ids, spec.hostIds);
-  const store = new InputStore(directory);
+  const store = new SecretFilesTmpfs(directory);
   const inputs = await store.read();
   const home = inputs === undefined ? directory : store.directory;
   const seed = given && withSeedInputs(given, inputs?.seed);

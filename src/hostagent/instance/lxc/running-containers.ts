@@ -5,24 +5,24 @@ import type { Attachment, Attachments, DeviceSpec } from '../../device/driver.ts
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { isAlive } from '../../exec/process-identity.ts';
-import { enterSettings, setFrozen, thawBelow } from '../../cgroup/cgroup-files.ts';
+import { applyCgroupSettings, setFrozen, thawDescendantCgroups } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { RuntimeSpec, InstanceRun } from '../driver.ts';
-import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
+import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import { listDefaultDevices } from './default-devices.ts';
-import { findEndedProxies } from './ended-proxies.ts';
+import { findExitedDeviceHelpers } from './ended-proxies.ts';
 import { attachLive, detachLive, type LiveContainer } from './live-attachments.ts';
 import { findDisk } from './find-disk.ts';
-import { nodeRule } from './lxc-config.ts';
+import { deviceCgroupRule } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { limitsDisk, limitSettings } from '../../cgroup/limit-settings.ts';
+import { hasDiskIoLimits, limitsToCgroupSettings } from '../../cgroup/limits-to-cgroup-settings.ts';
 import type { LxcStart } from './lxc-state.ts';
-import type { LxcStates } from './lxc-states.ts';
-import { complaintsFile, type LxcTools } from './lxc-tools.ts';
+import type { LxcStateCache } from './lxc-state-cache.ts';
+import { hotplugStderrFile, type LxcTools } from './lxc-tools.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { listMountPoints } from './nested-attachments.ts';
-import { buildBootScript, listMtuCommands, type PlugPlaces } from './plug-devices.ts';
+import { buildBootScript, listMtuCommands, type HotplugPaths } from './plug-devices.ts';
 import { TemporaryFreezes } from './temporary-freezes.ts';
 
 export interface RunningContainersDeps {
@@ -31,7 +31,7 @@ export interface RunningContainersDeps {
   readonly host: InstanceHost;
   readonly directory: string;
   readonly portsDirectory: string;
-  readonly states: LxcStates;
+  readonly states: LxcStateCache;
   readonly tools: Pick<LxcTools, 'allowDevice' | 'removeLinks'>;
   readonly cgroup: Pick<MemberCgroup, 'of'>;
 }
@@ -54,10 +54,10 @@ export class RunningContainers {
     const state = await states.load(name);
     if (state?.start === undefined) return;
     const { spec, start } = state;
-    const hasDisk = limitsDisk(start.spec.limits) || limitsDisk(spec.limits);
+    const hasDisk = hasDiskIoLimits(start.spec.limits) || hasDiskIoLimits(spec.limits);
     const disk = hasDisk ? await findDisk(commands, start.spec.rootfs, signal) : undefined;
-    const before = limitSettings(start.spec.limits, { ...host, disk });
-    await enterSettings(await this.listCgroups(name), before, limitSettings(spec.limits, { ...host, disk }));
+    const before = limitsToCgroupSettings(start.spec.limits, { ...host, disk });
+    await applyCgroupSettings(await this.listCgroups(name), before, limitsToCgroupSettings(spec.limits, { ...host, disk }));
     const runsWith = { ...start.spec, limits: spec.limits };
     await states.save(name, { ...state, start: { ...start, spec: runsWith } });
   }
@@ -67,10 +67,10 @@ export class RunningContainers {
     const start = (await states.load(name))?.start;
     if (start === undefined) return undefined;
     const { devices, limits, rawLxc = [], rootfs } = start.spec;
-    const disk = limitsDisk(limits) ? await findDisk(commands, rootfs, signal) : undefined;
+    const disk = hasDiskIoLimits(limits) ? await findDisk(commands, rootfs, signal) : undefined;
     return {
       cgroups: await this.listCgroups(name),
-      limits: limitSettings(limits, { ...host, disk }).filter(
+      limits: limitsToCgroupSettings(limits, { ...host, disk }).filter(
         ({ file }) => !rawLxc.some((line) => line.includes(file)),
       ),
       mounts: new Map(devices.map(({ id }) => [id, start.attachments[id]?.flatMap(listMountPoints) ?? []])),
@@ -89,13 +89,13 @@ export class RunningContainers {
     const had = start.spec.devices.find(({ id }) => id === device.id);
     const container = await this.#describe(name, init.pid, start);
     const displaced: string[] = [];
-    if (hasOnlyOtherMtu(had, device))
+    if (differsOnlyInMtu(had, device))
       for (const command of listMtuCommands(device, container.pid))
         await this.#deps.commands.run(command, signal);
     else displaced.push(...(await attachLive(container, device.id, attachments, signal)));
     for (const attachment of attachments) {
       if (start.spec.isPrivileged === true && attachment.kind === 'node')
-        await this.#deps.tools.allowDevice(name, nodeRule(attachment), signal);
+        await this.#deps.tools.allowDevice(name, deviceCgroupRule(attachment), signal);
     }
     const all = { ...start.attachments, [device.id]: attachments };
     const others = start.spec.devices.filter(({ id }) => id !== device.id);
@@ -121,7 +121,7 @@ export class RunningContainers {
 
   /** Returns the effective spec, without the devices whose helper process has exited. */
   async readSpec(name: string, { attachments, spec }: LxcStart): Promise<RuntimeSpec> {
-    const ended = await findEndedProxies(attachments, join(this.#deps.directory, name));
+    const ended = await findExitedDeviceHelpers(attachments, join(this.#deps.directory, name));
     if (ended.length === 0) return spec;
     return { ...spec, devices: spec.devices.filter((device) => ended.every(({ id }) => id !== device.id)) };
   }
@@ -139,7 +139,7 @@ export class RunningContainers {
   async thawToKill(name: string, signal: AbortSignal): Promise<void> {
     await this.setFrozen(name, false);
     // Errors are ignored, because cgroups may come and go during the search, and the kill must still happen.
-    await thawBelow(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
+    await thawDescendantCgroups(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
   }
 
   async whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
@@ -151,7 +151,7 @@ export class RunningContainers {
   /** See `buildBootScript`. */
   async writeBootScript(name: string, attachments: Attachments): Promise<void> {
     const places = await this.#placesOf(name);
-    const script = buildBootScript(attachments, places, join(places.own, complaintsFile));
+    const script = buildBootScript(attachments, places, join(places.own, hotplugStderrFile));
     await replaceFile(join(places.own, bootScriptFile), script, 0o700);
   }
 
@@ -185,7 +185,7 @@ export class RunningContainers {
     await states.save(name, { ...state, start });
   }
 
-  async #placesOf(name: string): Promise<PlugPlaces> {
+  async #placesOf(name: string): Promise<HotplugPaths> {
     const { directory, portsDirectory, states } = this.#deps;
     const volume = dirname((await states.load(name))?.spec.rootfs ?? '');
     return { ports: portsDirectory, own: join(directory, name), volume };

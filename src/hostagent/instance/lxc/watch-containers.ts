@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { ProcessWatch } from '../../exec/process-watch.ts';
-import { listProxies } from './ended-proxies.ts';
+import { listDeviceHelpers } from './ended-proxies.ts';
 import type { LxcState } from './lxc-state.ts';
-import type { LxcStates } from './lxc-states.ts';
+import type { LxcStateCache } from './lxc-state-cache.ts';
 
 export interface WatchContainersDeps {
   readonly clock: Clock;
   readonly directory: string;
   readonly processes: ProcessWatch;
-  readonly states: LxcStates;
+  readonly states: LxcStateCache;
 }
 
 // The pause before a restart, so that a proxy that exits right after its start is not restarted in a tight loop.
@@ -30,7 +30,7 @@ export function watchContainers(
     const isEndExpected = stopRequestedAtMs !== undefined && monitor !== undefined;
     processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : report, onAddress: report });
     if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: report });
-    for (const { pid } of await listProxies(start?.attachments ?? {}, join(directory, name)))
+    for (const { pid } of await listDeviceHelpers(start?.attachments ?? {}, join(directory, name)))
       if (pid > 0) processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, report) });
   }
 

@@ -84,7 +84,7 @@ async function addMemory(
       'adding memory: that much cannot be hot-plugged; the change takes effect at the next start',
     );
   const id = `memory${slot}`;
-  if (await has(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
+  if (await hasQomChild(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
   await monitor.ask('object-add', describeBackend(machine, id, size), signal);
   await monitor.ask('device_add', { driver: 'pc-dimm', memdev: id }, signal);
 }
@@ -111,10 +111,10 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
 }
 
 /** Ignores QEMU's refusal to remove something that is already gone or being removed. */
-export function ignoreRefusal(error: unknown): void {
+export function ignoreAlreadyRemoved(error: unknown): void {
   if (!isHostError(error, 'CommandFailed', 'NotFound')) throw error;
 }
 
-export async function has(monitor: Monitor, path: string, id: string, signal: AbortSignal): Promise<boolean> {
+export async function hasQomChild(monitor: Monitor, path: string, id: string, signal: AbortSignal): Promise<boolean> {
   return (await monitor.list('qom-list', { path }, signal)).some(({ name }) => name === id);
 }

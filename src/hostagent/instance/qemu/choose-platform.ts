@@ -1,19 +1,19 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
-import { chooseAddressBits, findTooFewBits, fitHotplugMib } from './cpu/address-bits.ts';
-import { describeCpu, nestingFlags, type Accelerator, type ExpandedCpu } from './cpu/cpu-model.ts';
+import { chooseAddressBits, findAddressWidthProblem, fitHotplugMib } from './cpu/address-bits.ts';
+import { formatCpuArgument, nestingFlags, type Accelerator, type ExpandedCpu } from './cpu/cpu-model.ts';
 import { expandHostCpu, readAddressBits } from './cpu/read-host-cpu.ts';
 import { readIommuBits } from './cpu/read-iommu-bits.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Platform } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import { findIncompatibility, readFeatures, type Layout } from './migration/layout.ts';
+import { findIncompatibility, readFeatures, type VmHardwareLayout } from './migration/layout.ts';
 
 /** Returns the platform of a launch, and the value of `-cpu`. */
 export async function choosePlatform(
   tools: MachineTools,
   spec: RuntimeSpec,
-  resumed: Layout | undefined,
+  resumed: VmHardwareLayout | undefined,
   signal: AbortSignal,
 ): Promise<{ readonly platform: Platform; readonly cpuOption: string }> {
   const { cpuModel: baseline, isNesting = false } = spec;
@@ -36,7 +36,7 @@ export async function choosePlatform(
   const { addressBits } = platform;
   return {
     platform,
-    cpuOption: describeCpu({ accelerator, baseline, isNesting, own, resumed, addressBits }),
+    cpuOption: formatCpuArgument({ accelerator, baseline, isNesting, own, resumed, addressBits }),
   };
 }
 
@@ -55,14 +55,14 @@ async function choosePlatformForBoot(
 /** Returns why this member cannot resume from memory with this layout, or undefined if it can. */
 export async function findLocalIncompatibility(
   tools: MachineTools,
-  layout: Layout,
+  layout: VmHardwareLayout,
   spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { accelerator, own } = await readOffer(tools, spec, layout, signal);
   const misfits = [
     findIncompatibility(layout, spec, await readFeatures(accelerator), own),
-    findTooFewBits(layout, await readAddressBits(accelerator)),
+    findAddressWidthProblem(layout, await readAddressBits(accelerator)),
   ];
   return misfits.filter((one) => one !== undefined).join('; ') || undefined;
 }
@@ -70,7 +70,7 @@ export async function findLocalIncompatibility(
 async function readOffer(
   tools: MachineTools,
   { isNesting = false }: RuntimeSpec,
-  resumed: Layout | undefined,
+  resumed: VmHardwareLayout | undefined,
   signal: AbortSignal,
 ) {
   // A VM that booted under emulation stays emulated. Any member can do that, even one that has gained KVM since.

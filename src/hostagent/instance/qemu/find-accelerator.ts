@@ -23,7 +23,7 @@ const probeMs = 60_000;
 const retryMs = 5 * 60_000;
 
 /** Returns why this host cannot run VMs, or undefined if it can. */
-export function findMachineLack(): string | undefined {
+export function findVmUnsupportedReason(): string | undefined {
   if (machine() !== 'x86_64') return 'virtual machines are supported only on x86_64';
   const missing = needed.filter(([path]) => !existsSync(path)).map(([, name]) => name);
   return missing.length === 0 ? undefined : `this member lacks the packages ${missing.join(', ')}`;
@@ -54,11 +54,11 @@ export function createAcceleratorFinder(
 /** Runs a test guest, because /dev/kvm often exists inside other hypervisors, but hangs when it is used. */
 export async function probeAccelerator(commands: CommandRunner, directory: string): Promise<Accelerator> {
   const mayWork = existsSync('/dev/kvm') && /\b(vmx|svm)\b/.test(await readText('/proc/cpuinfo'));
-  return mayWork && (await runsGuest(commands, directory, 'kvm')) ? 'kvm' : 'tcg';
+  return mayWork && (await canBootTestGuest(commands, directory, 'kvm')) ? 'kvm' : 'tcg';
 }
 
 /** Boots a tiny firmware whose first instructions make QEMU exit with a distinctive code. */
-export async function runsGuest(
+export async function canBootTestGuest(
   commands: CommandRunner,
   directory: string,
   accelerator: Accelerator,

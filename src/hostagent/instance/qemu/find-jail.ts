@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Jail } from '../../exec/jail.ts';
-import { idsOfOwner, type IdMap } from '../../id-map.ts';
+import { idMapFromOwner, type IdMap } from '../../id-map.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { MachineTools } from './machine-tools.ts';
 
@@ -9,7 +9,7 @@ import type { MachineTools } from './machine-tools.ts';
  * Returns the local directory that replaces a shared volume while the source of a live move still has that volume mounted:
  * see `migration/stand-in.ts`.
  */
-export function standInOf({ home }: Pick<MachineTools, 'home'>): string {
+export function stagingJailDirectoryOf({ home }: Pick<MachineTools, 'home'>): string {
   return join(home, 'stand-in');
 }
 
@@ -19,9 +19,9 @@ export async function findJail(
   { rootfs }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<Jail> {
-  if (!existsSync(standInOf(tools))) return findVolumeJail(tools, rootfs, signal);
+  if (!existsSync(stagingJailDirectoryOf(tools))) return findVolumeJail(tools, rootfs, signal);
   const ids = await readIds(tools, rootfs, signal);
-  return { directory: standInOf(tools), ids, storedAs: ids.base };
+  return { directory: stagingJailDirectoryOf(tools), ids, storedAs: ids.base };
 }
 
 export async function findVolumeJail(
@@ -30,14 +30,14 @@ export async function findVolumeJail(
   signal: AbortSignal,
 ): Promise<Jail> {
   const [owner = 0, root = 0] = await readOwners(tools, [dirname(rootfs), rootfs], signal);
-  const ids = idsOfOwner(tools.host.idMap, owner);
+  const ids = idMapFromOwner(tools.host.idMap, owner);
   return { directory: rootfs, ids, storedAs: root < ids.base ? 0 : ids.base };
 }
 
 /** The owner of the volume's directory is a user that no other instance has. */
 export async function readIds(tools: MachineTools, rootfs: string, signal: AbortSignal): Promise<IdMap> {
   const [owner = 0] = await readOwners(tools, [dirname(rootfs)], signal);
-  return idsOfOwner(tools.host.idMap, owner);
+  return idMapFromOwner(tools.host.idMap, owner);
 }
 
 async function readOwners(

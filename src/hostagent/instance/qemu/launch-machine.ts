@@ -1,9 +1,9 @@
 import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { machineDefaults } from '../../../api/instance/machines.ts';
-import { enterSettings } from '../../cgroup/cgroup-files.ts';
+import { vmDefaults } from '../../../api/instance/machines.ts';
+import { applyCgroupSettings } from '../../cgroup/cgroup-files.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
-import { limitTogether } from '../../cgroup/host-share.ts';
+import { applyCombinedLimits } from '../../cgroup/host-share.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { inJail, vmProgram } from '../../exec/jail.ts';
@@ -15,7 +15,7 @@ import type { RuntimeSpec } from '../driver.ts';
 import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
-import { findMachineLack } from './find-accelerator.ts';
+import { findVmUnsupportedReason } from './find-accelerator.ts';
 import { findJail } from './find-jail.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
 import {
@@ -31,7 +31,7 @@ import { machineSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
-import type { Layout } from './migration/layout.ts';
+import type { VmHardwareLayout } from './migration/layout.ts';
 import { describeLaunch } from './qemu-args.ts';
 import { findRootDrive, listRootDriveOptions } from './root-drive.ts';
 
@@ -69,17 +69,17 @@ export async function launchMachine(
   tools: MachineTools,
   { spec: defined, slots }: MachineState,
   signal: AbortSignal,
-  resumed?: Layout,
+  resumed?: VmHardwareLayout,
 ): Promise<MachineStart> {
   const { cgroup, clock, commands, home, host, monitor } = tools;
   const spec = resumed === undefined ? defined : { ...defined, cpuModel: resumed.cpuModel };
-  const lack = findMachineLack();
+  const lack = findVmUnsupportedReason();
   if (lack !== undefined)
     throw new HostError('NotSupported', `starting virtual machine ${spec.name}: ${lack}`);
   const jail = await findJail(tools, spec, signal);
   const { template, variables } = firmwareOf(spec);
   const leastBytes =
-    resumed === undefined && spec.limits.diskBytes === undefined ? machineDefaults.diskBytes : 0;
+    resumed === undefined && spec.limits.diskBytes === undefined ? vmDefaults.diskBytes : 0;
   await commands.run(
     inJail(jail, [
       'sh',
@@ -110,8 +110,8 @@ export async function launchMachine(
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];
 
   const cgroups = await cgroup.whileStarting(() => makeCgroup(`${cgroup.of(spec.name)}/${payloadCgroup}`));
-  await enterSettings(cgroups, [], machineSettings(spec.limits, host));
-  await limitTogether(await cgroup.list(cgroups.map((place) => dirname(place))), host.share);
+  await applyCgroupSettings(cgroups, [], machineSettings(spec.limits, host));
+  await applyCombinedLimits(await cgroup.list(cgroups.map((place) => dirname(place))), host.share);
   const places = [
     `--home=${home}`,
     ...listRootDriveOptions(rootDrive),
@@ -139,7 +139,7 @@ export async function launchMachine(
       oldLeases,
     };
   } catch (error) {
-    await endMachine(tools, signal);
+    await killVm(tools, signal);
     const complaint = (await readText(join(home, 'qemu.log'))).trim().slice(-longestComplaint);
     if (complaint === '' || isHostError(error, 'NotSupported')) throw error;
     throw new HostError('CommandFailed', `starting virtual machine ${spec.name}: ${complaint}`, {
@@ -149,7 +149,7 @@ export async function launchMachine(
 }
 
 /** Kills the VM, and resolves when none of its processes and interfaces is left. */
-export async function endMachine({ commands, home }: MachineTools, signal: AbortSignal): Promise<void> {
+export async function killVm({ commands, home }: MachineTools, signal: AbortSignal): Promise<void> {
   await commands.run({ program: vmProgram, args: ['end', `--home=${home}`] }, signal);
 }
 

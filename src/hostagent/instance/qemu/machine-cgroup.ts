@@ -5,8 +5,8 @@ import { isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { InstanceLimits } from '../driver.ts';
 import type { CgroupSetting } from '../../cgroup/cgroup-files.ts';
-import { parseCgroupPlaces } from '../../cgroup/cgroup-places.ts';
-import { limitSettings, type Limiter } from '../../cgroup/limit-settings.ts';
+import { parseCgroupDirectories } from '../../cgroup/cgroup-places.ts';
+import { limitsToCgroupSettings, type CgroupHostFacts } from '../../cgroup/limits-to-cgroup-settings.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
 
@@ -22,7 +22,7 @@ export async function makeCgroup(path: string): Promise<readonly string[]> {
   const wanted = ofInit.replaceAll(/(?<=^\d+:[^:]*:).*$/gm, (own) =>
     join(own.replace(/init\.scope$/, ''), path),
   );
-  const places = parseCgroupPlaces(await readText('/proc/self/mountinfo'), wanted, path);
+  const places = parseCgroupDirectories(await readText('/proc/self/mountinfo'), wanted, path);
   for (const place of places) {
     let parent = place.slice(0, -path.length);
     for (const name of path.split('/')) parent = await makeBelow(parent, name);
@@ -72,8 +72,8 @@ export async function removeMachineCgroup(
 }
 
 /** Returns the cgroup limits for QEMU. QEMU itself enforces the CPU count and the disk's I/O rates. */
-export function machineSettings(limits: InstanceLimits, host: Limiter): readonly CgroupSetting[] {
+export function machineSettings(limits: InstanceLimits, host: CgroupHostFacts): readonly CgroupSetting[] {
   const { cpuCount: _cpus, diskRead: _read, diskWrite: _write, ...others } = limits;
   const memoryBytes = Math.ceil(sizeOf(limits).memoryMib * (1 + overheadShare) + overheadMib) * mebibyte;
-  return limitSettings({ ...others, memoryBytes }, host);
+  return limitsToCgroupSettings({ ...others, memoryBytes }, host);
 }

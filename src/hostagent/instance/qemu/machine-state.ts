@@ -7,11 +7,11 @@ import { readText } from '../../exec/read-text.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { AddressWidth } from './cpu/address-bits.ts';
 import type { Accelerator, ExpandedCpu } from './cpu/cpu-model.ts';
-import type { Slots } from './machine-shape.ts';
+import type { NicPciSlots } from './machine-shape.ts';
 
 export interface MachineState {
   readonly spec: RuntimeSpec;
-  readonly slots: Slots;
+  readonly slots: NicPciSlots;
   /** Written while QEMU is still paused. An unrecorded QEMU has never run its guest, and may be killed. */
   readonly start?: MachineStart;
 }

@@ -9,18 +9,18 @@ import type {
   InstanceObservation,
   RuntimeSpec,
   InstanceStep,
-  LiveSource,
-  LiveTarget,
+  LiveMigrationSource,
+  LiveMigrationTarget,
 } from '../driver.ts';
-import { enterSettings } from '../../cgroup/cgroup-files.ts';
-import { InputStore } from '../backend/input-store.ts';
-import { findReachable } from '../backend/machine-changes.ts';
-import { refuseDefinition } from '../backend/refuse-definition.ts';
+import { applyCgroupSettings } from '../../cgroup/cgroup-files.ts';
+import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
+import { findLiveApplicableSpec } from '../backend/machine-changes.ts';
+import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';
 import { diskFreezeLimitMs } from '../backend/freeze-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
 import { FirmwareWatch } from './firmware-watch.ts';
 import { GuestAgent } from './guest/guest-agent.ts';
-import { endMachine, launchMachine } from './launch-machine.ts';
+import { killVm, launchMachine } from './launch-machine.ts';
 import { machineSettings, removeMachineCgroup } from './machine-cgroup.ts';
 import { assignSlots, nicsOf } from './machine-shape.ts';
 import {
@@ -31,26 +31,26 @@ import {
 } from './machine-state.ts';
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
 import { Monitor } from './monitor.ts';
-import { Pauses } from './pauses.ts';
+import { VmPauseController } from './pauses.ts';
 import { connectTap, plugNic, toggleLink, unplugNic } from './devices/plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
 import { receiveMachine } from './migration/receive-machine.ts';
-import { forgetMemory, loadMemory, saveMemory, takeBack } from './migration/saved-memory.ts';
-import { Departure } from './migration/departure.ts';
+import { discardSavedMemory, loadMemory, saveMemory, reactivateSourceQemu } from './migration/saved-memory.ts';
+import { OutgoingMigration } from './migration/departure.ts';
 import { abortSending } from './migration/mirror.ts';
 import { hasStagedState, removeStagedState, commitStagedState } from './migration/staged-state.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { GuestFiles } from './guest/guest-files.ts';
 import { GuestMounts } from './guest/guest-mounts.ts';
-import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './devices/member-devices.ts';
-import { refuseTies } from '../backend/memory-ties.ts';
+import { isHostDevice, plugHostDevicesAtStart, plugHostDevice, unplugHostDevice } from './devices/member-devices.ts';
+import { refuseHostBoundDevices } from '../backend/memory-ties.ts';
 
 /** Manages the life cycle of one VM on this host. Each change is recorded last, so that an interrupted one is repeated. */
 export class Machine {
   readonly agent: GuestAgent;
-  readonly departure: Departure;
-  readonly inputs: InputStore;
-  readonly pauses: Pauses;
+  readonly departure: OutgoingMigration;
+  readonly inputs: SecretFilesTmpfs;
+  readonly pauses: VmPauseController;
   readonly tools: MachineTools;
   readonly #name: string;
   readonly #files: GuestFiles;
@@ -71,8 +71,8 @@ export class Machine {
     this.#name = name;
     this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
-    this.departure = new Departure(this.tools);
-    this.inputs = new InputStore(home);
+    this.departure = new OutgoingMigration(this.tools);
+    this.inputs = new SecretFilesTmpfs(home);
     this.#files = new GuestFiles(deps.clock, this.agent);
     this.#firmware = new FirmwareWatch(deps.clock, this.tools.monitor);
     this.#mounts = new GuestMounts(deps.clock, this.agent, this.#files, () => this.#state?.start?.spec);
@@ -82,7 +82,7 @@ export class Machine {
       const isToStop = this.#state?.start?.stopRequestedAtMs !== undefined;
       void (isToStop ? this.agent.powerOff() : this.#mounts.mountAll());
     };
-    this.pauses = new Pauses(deps.clock, this.tools.monitor, {
+    this.pauses = new VmPauseController(deps.clock, this.tools.monitor, {
       isUp: async () => (await this.findRun()) !== undefined,
       hasLeft: () => this.departure.isComplete(),
       beforeRun: (signal) => this.#beforeRun(signal),
@@ -182,13 +182,13 @@ export class Machine {
       case 'requestStop':
         return this.#requestStop(signal);
       case 'kill':
-        return endMachine(this.tools, signal).then(() => this.#saving?.ended);
+        return killVm(this.tools, signal).then(() => this.#saving?.ended);
       case 'delete':
         return this.#delete(signal);
     }
   }
 
-  /** See `MachineMemory`. */
+  /** See `VmMemoryOperations`. */
   async withMemorySaved(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     if (this.#isMemoryInUse) throw new HostError('Busy', 'saving its memory: that is already in progress');
     if (hasStagedState(this.tools))
@@ -198,7 +198,7 @@ export class Machine {
     using _ = { [Symbol.dispose]: () => (this.#isMemoryInUse = false) };
     await this.#changed;
     const run = await this.#requireRun('saving its memory');
-    refuseTies(run.start.spec, 'saving its memory');
+    refuseHostBoundDevices(run.start.spec, 'saving its memory');
     const isInTime = await this.pauses.whileQuiesced(diskFreezeLimitMs, async () => {
       await saveMemory(this.tools, run, signal);
       await work();
@@ -210,23 +210,23 @@ export class Machine {
       );
   }
 
-  send(target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
+  send(target: LiveMigrationTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
     return this.departure.send(() => this.#requireRun('sending it'), target, signal);
   }
 
-  /** See `MachineMemory`. */
+  /** See `VmMemoryOperations`. */
   async endSent(run: string, signal: AbortSignal): Promise<boolean> {
     await this.pauses.withoutChange(() => this.departure.endSent(run, signal));
     return this.departure.hasEnded(run);
   }
 
-  /** See `MachineMemory`. */
+  /** See `VmMemoryOperations`. */
   async settle(signal: AbortSignal): Promise<void> {
     const state = await this.load();
     if (state !== undefined) await commitStagedState(this.tools, state, signal);
   }
 
-  async receive(source: LiveSource, signal: AbortSignal): Promise<void> {
+  async receive(source: LiveMigrationSource, signal: AbortSignal): Promise<void> {
     const { spec } = await this.#beginStart(signal);
     await removeStagedState(this.tools);
     await this.#save(await receiveMachine(this.tools, spec, source, signal));
@@ -245,14 +245,14 @@ export class Machine {
     // A VM that has just arrived by a live move has nothing to clean up, and should resume without delay.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
     await this.departure.cancel();
-    await forgetMemory(this.tools, spec, signal);
+    await discardSavedMemory(this.tools, spec, signal);
   }
 
   async #define(spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
     const state = await this.load();
-    if (state !== undefined) refuseDefinition(state.spec, spec);
+    if (state !== undefined) refuseConflictingDefinition(state.spec, spec);
     // A running QEMU whose state file is lost is killed, because it would otherwise keep running untracked.
-    else if ((await this.observe(signal)).state === 'Running') await endMachine(this.tools, signal);
+    else if ((await this.observe(signal)).state === 'Running') await killVm(this.tools, signal);
     if (!isDeepStrictEqual(state?.spec, spec)) await this.#save({ slots: [], ...state, spec });
   }
 
@@ -265,8 +265,8 @@ export class Machine {
       start: await launchMachine(this.tools, state, signal),
     };
     await withRevert(async (revert) => {
-      revert.add(() => endMachine(this.tools, signal));
-      await plugAtStart(this.tools, run.start, signal);
+      revert.add(() => killVm(this.tools, signal));
+      await plugHostDevicesAtStart(this.tools, run.start, signal);
       for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);
       await this.#save(run);
     });
@@ -277,7 +277,7 @@ export class Machine {
     try {
       return await loadMemory(this.tools, spec, signal);
     } catch (cause) {
-      await endMachine(this.tools, signal);
+      await killVm(this.tools, signal);
       if (spec.keepsMemory !== true) return undefined;
       throw new HostError(
         'NotSupported',
@@ -314,13 +314,13 @@ export class Machine {
     const run = await this.findRun();
     if (run === undefined) return;
     const { cgroups, spec } = run.start;
-    const { limits } = findReachable(spec, run.spec).spec;
-    await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
+    const { limits } = findLiveApplicableSpec(spec, run.spec).spec;
+    await applyCgroupSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     this.departure.forget();
     // A mirror that is left from a move under an earlier musterd would prevent the disk from growing.
     await abortSending(this.tools);
     // QEMU crashes if it has to grow a disk that it has released.
-    await takeBack(this.tools, spec, signal);
+    await reactivateSourceQemu(this.tools, spec, signal);
     await throttleDisk(monitor, limits, signal);
     try {
       await growMachine(monitor, { ...spec, limits }, signal);
@@ -342,7 +342,7 @@ export class Machine {
     const devices = [...run.start.spec.devices.filter(({ id }) => id !== device.id), device];
     const slots = assignSlots(run.slots, nicsOf({ devices }));
     const spec = { ...run.start.spec, devices };
-    if (isOfMember(device)) await plugMemberDevice(this.tools, { ...run.start, spec }, device, signal);
+    if (isHostDevice(device)) await plugHostDevice(this.tools, { ...run.start, spec }, device, signal);
     if (device.type === 'nic') {
       await plugNic(this.tools, { start: run.start, slots }, device, signal);
       if (run.start.unconnected?.includes(device.id) === true)
@@ -363,7 +363,7 @@ export class Machine {
       });
       if (device.type === 'directory') await this.#mounts.unmount(device);
     }
-    if (isOfMember(device)) await unplugMemberDevice(this.tools, device, signal);
+    if (isHostDevice(device)) await unplugHostDevice(this.tools, device, signal);
     else await unplugNic(this.tools, device.id, signal);
     const unconnected = run.start.unconnected?.filter((id) => id !== device.id) ?? [];
     await this.#note(run, { spec: { ...run.start.spec, devices }, unconnected });
@@ -380,10 +380,10 @@ export class Machine {
     if (run === undefined) return;
     if (run.start.isTwin === true) {
       await this.#note(run, { stopRequestedAtMs: this.tools.clock.now() });
-      return endMachine(this.tools, signal);
+      return killVm(this.tools, signal);
     }
     if (run.spec.keepsMemory === true) {
-      refuseTies(run.start.spec, 'stopping it');
+      refuseHostBoundDevices(run.start.spec, 'stopping it');
       this.#beginSaving(run);
       return;
     }
@@ -410,7 +410,7 @@ export class Machine {
     };
     this.#saving ??= {
       atMs,
-      ended: this.withMemorySaved(() => endMachine(this.tools, signal), signal)
+      ended: this.withMemorySaved(() => killVm(this.tools, signal), signal)
         .finally(settle)
         .catch(
           (error: unknown) =>
@@ -433,7 +433,7 @@ export class Machine {
   async #clear(signal: AbortSignal): Promise<void> {
     this.#qemuAgent?.end();
     this.#qemuAgent = undefined;
-    await endMachine(this.tools, signal);
+    await killVm(this.tools, signal);
     await removeMachineCgroup(this.tools, this.#name, this.#state?.start?.cgroups ?? []);
   }
 

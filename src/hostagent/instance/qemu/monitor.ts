@@ -9,8 +9,8 @@ import { oneAtATime } from '../../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
-import { acceptIn, connectIn } from './connect-in.ts';
-import { findLedger } from '../../host-paths.ts';
+import { acceptSocketInDirectory, connectSocketInDirectory } from './connect-socket-in-directory.ts';
+import { findHostPathLedger } from '../../host-paths.ts';
 
 const answerMs = 30_000;
 // The size of a response is limited, because a guest may have compromised its QEMU.
@@ -82,7 +82,7 @@ export class Monitor {
     const args = [
       'lend',
       `--home=${this.#home}`,
-      `--ledger=${findLedger(this.#home)}`,
+      `--ledger=${findHostPathLedger(this.#home)}`,
       `--file=${file}`,
       `--flags=${flags}`,
       `--name=${set}`,
@@ -96,7 +96,7 @@ export class Monitor {
   async openStream(name: string, signal: AbortSignal): Promise<Socket> {
     return addAbortSignal(
       signal,
-      await acceptIn(this.#home, name, () => this.hand('connect', name, signal), signal),
+      await acceptSocketInDirectory(this.#home, name, () => this.hand('connect', name, signal), signal),
     );
   }
 
@@ -109,7 +109,7 @@ export class Monitor {
     signal.throwIfAborted();
     // The ID is needed because QEMU sends the response to an abandoned command to whichever client is connected then.
     const id = `${process.pid}-${(this.#lastId += 1)}`;
-    const socket = addAbortSignal(signal, await connectIn(this.#home, 'monitor')).setEncoding('utf8');
+    const socket = addAbortSignal(signal, await connectSocketInDirectory(this.#home, 'monitor')).setEncoding('utf8');
     let rest = '';
     for await (const chunk of socket as AsyncIterable<string>) {
       if (socket.bytesRead > maxBytes) break;

@@ -20,7 +20,7 @@ interface Pausable {
  * Pauses and resumes a VM, which runs unless it is frozen or a copy has paused it. The state is read from QEMU,
  * which also pauses by itself when the pool is full. A thaw then retries the write.
  */
-export class Pauses {
+export class VmPauseController {
   readonly #clock: Clock;
   readonly #monitor: Monitor;
   readonly #machine: Pausable;

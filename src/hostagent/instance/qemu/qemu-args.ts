@@ -1,7 +1,7 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { chooseAddressBits } from './cpu/address-bits.ts';
-import { describeCpu, type Accelerator } from './cpu/cpu-model.ts';
+import { formatCpuArgument, type Accelerator } from './cpu/cpu-model.ts';
 import { describeBoard } from './hardware/board.ts';
 import { describeFixedDevices, describePorts } from './hardware/fixed-devices.ts';
 import { describeMemory, type MemorySettings } from './hardware/memory.ts';
@@ -14,7 +14,7 @@ import {
   type TapSettings,
 } from './hardware/nics.ts';
 import { countQueues, isVersion1 } from './hardware/version.ts';
-import { nicsOf, type Slots } from './machine-shape.ts';
+import { nicsOf, type NicPciSlots } from './machine-shape.ts';
 import { describeRootDrive, type RootDrive } from './root-drive.ts';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
@@ -22,7 +22,7 @@ export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 /** The file descriptors that muster-vm passes to QEMU, given the options of `describeLaunch`. */
 const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104, firstTap: 105 } as const;
 
-export interface Launch {
+export interface QemuLaunch {
   /** The options of muster-vm. */
   readonly options: readonly string[];
   readonly words: readonly string[];
@@ -42,14 +42,14 @@ export interface LaunchSettings extends MemorySettings, RootDrive {
  */
 export function describeLaunch(
   spec: RuntimeSpec,
-  slots: Slots,
+  slots: NicPciSlots,
   accelerator: Accelerator,
   settings: LaunchSettings = {},
-): Launch {
+): QemuLaunch {
   const { addedMib, nowMs } = settings;
   const cpuOption =
     settings.cpuOption ??
-    describeCpu({ accelerator, baseline: spec.cpuModel, addressBits: chooseAddressBits(spec) });
+    formatCpuArgument({ accelerator, baseline: spec.cpuModel, addressBits: chooseAddressBits(spec) });
   const taps = { queues: countQueues(spec), hasVhost: settings.hasVhost === true };
   const hasTpm = spec.devices.some(({ type }) => type === 'tpm');
   const options = [
@@ -79,7 +79,7 @@ export function describeLaunch(
   return { options, words };
 }
 
-function describeNics(spec: RuntimeSpec, slots: Slots, taps: TapSettings): readonly string[] {
+function describeNics(spec: RuntimeSpec, slots: NicPciSlots, taps: TapSettings): readonly string[] {
   const length = countDescriptors(taps);
   return nicsOf(spec).flatMap((nic, index) => {
     const numbers = Array.from({ length }, (_, at) => descriptors.firstTap + index * length + at);

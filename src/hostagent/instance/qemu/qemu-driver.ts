@@ -2,17 +2,17 @@ import type { Socket } from 'node:net';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import { mebibyte } from '../../../base/sizes.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
 import type { Session } from '../../exec/session.ts';
 import { ConsoleLogs } from '../backend/console-log/console-logs.ts';
 import { readLog } from '../backend/console-log/read-log.ts';
-import { describeFileWork } from '../backend/file-work.ts';
-import { usualEnvironment } from '../backend/usual-environment.ts';
+import { buildFileOperationArgs } from '../backend/file-work.ts';
+import { defaultExecEnvironment } from '../backend/default-exec-environment.ts';
 import type {
-  FileWork,
+  FileOperation,
   InputValues,
   InstanceAddress,
   InstanceDriver,
@@ -20,13 +20,13 @@ import type {
   InstanceProgram,
   InstanceStep,
   InstanceUsage,
-  LiveTarget,
+  LiveMigrationTarget,
   LogOptions,
-  MachineMemory,
+  VmMemoryOperations,
   InstanceRun,
 } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
-import { connectIn } from './connect-in.ts';
+import { connectSocketInDirectory } from './connect-socket-in-directory.ts';
 import { listHelpers } from './devices/list-helpers.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
 import { machineSettings } from './machine-cgroup.ts';
@@ -61,7 +61,7 @@ class QemuDriver implements MachineDriver {
   readonly #processes: ProcessWatch;
   readonly #logs: ConsoleLogs;
 
-  readonly memory: MachineMemory = {
+  readonly memory: VmMemoryOperations = {
     withSaved: async (name, ...rest) => this.#find(name).withMemorySaved(...rest),
     send: (name, ...rest) => this.#send(name, ...rest),
     isOverdue: (name) => this.#machines.get(name)?.departure.isOverdue() ?? false,
@@ -156,7 +156,7 @@ class QemuDriver implements MachineDriver {
     if (start === undefined) return undefined;
     const { commands, home, host } = machine.tools;
     const helpers = await listHelpers(home, start.spec.devices);
-    const onEnd = (): void => keptStateOf(commands).listener?.onKept(name);
+    const onEnd = (): void => enforcedHostStateOf(commands).listener?.onKept(name);
     for (const { pid } of helpers) if (pid !== 0) this.#processes.watch(pid, { onEnd });
     return {
       cgroups: start.cgroups,
@@ -177,7 +177,7 @@ class QemuDriver implements MachineDriver {
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {
     const machine = await this.#findRunning(name, signal);
     const environment = {
-      ...usualEnvironment,
+      ...defaultExecEnvironment,
       ...(await machine.load())?.spec.environment,
       ...(await machine.inputs.read())?.environment,
       ...program.environment,
@@ -191,16 +191,16 @@ class QemuDriver implements MachineDriver {
   }
 
   /** Works only while the VM runs, because the host never mounts a guest's file system. */
-  async files(name: string, work: FileWork, signal: AbortSignal): Promise<Session> {
+  async files(name: string, work: FileOperation, signal: AbortSignal): Promise<Session> {
     const { agent } = await this.#findRunning(name, signal);
-    return agent.open({ isFiles: true, words: describeFileWork(work) }, signal);
+    return agent.open({ isFiles: true, words: buildFileOperationArgs(work) }, signal);
   }
 
   async console(name: string, signal: AbortSignal): Promise<Session> {
     const { tools } = await this.#findRunning(name, signal);
     if (this.#takenConsoles.has(name)) throw new HostError('InUse', `attaching to the console of ${name}`);
     this.#takenConsoles.add(name);
-    const opened = connectIn(tools.home, 'console').then((socket) => toSocketSession(socket, signal));
+    const opened = connectSocketInDirectory(tools.home, 'console').then((socket) => toSocketSession(socket, signal));
     const leave = (): boolean => this.#takenConsoles.delete(name);
     opened.then(({ ended }) => ended).then(leave, leave);
     return opened;
@@ -208,7 +208,7 @@ class QemuDriver implements MachineDriver {
 
   async screen(name: string, signal: AbortSignal): Promise<Session> {
     const { tools } = await this.#findRunning(name, signal);
-    return toSocketSession(await connectIn(tools.home, 'screen'), signal);
+    return toSocketSession(await connectSocketInDirectory(tools.home, 'screen'), signal);
   }
 
   log(name: string, options: LogOptions, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
@@ -225,7 +225,7 @@ class QemuDriver implements MachineDriver {
     for (const onExit of this.#watchers) onExit(name);
   }
 
-  async *#send(name: string, target: LiveTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
+  async *#send(name: string, target: LiveMigrationTarget, signal: AbortSignal): AsyncGenerator<Buffer> {
     try {
       yield* this.#find(name).send(target, signal);
     } finally {

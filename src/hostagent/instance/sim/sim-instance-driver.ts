@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { SimHost, SimInstance, SimStore } from '../../sim/sim-state.ts';
-import { refuseDefinition } from '../backend/refuse-definition.ts';
+import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';
 import type {
   InstanceAddress,
   InstanceDriver,
@@ -148,7 +148,7 @@ async function remove(store: SimStore, name: string): Promise<void> {
 
 async function define(store: SimStore, spec: RuntimeSpec): Promise<void> {
   const known = store.host.instances.get(spec.name);
-  if (known !== undefined) refuseDefinition(known.spec, spec);
+  if (known !== undefined) refuseConflictingDefinition(known.spec, spec);
   await store.change(({ instances }) => {
     if (known === undefined) instances.set(spec.name, { spec });
     else known.spec = spec;

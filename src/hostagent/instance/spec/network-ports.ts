@@ -2,12 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
 import type { Network } from '../../../api/generated/network.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { isAddressRefused } from '../../../api/instance/is-address-refused.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { InformerChange } from '../../../runtime/informer.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
-import { withPort } from '../../device/with-port.ts';
+import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
 import type { NetworkHost } from '../../network/driver.ts';
 import type { InstanceDriver } from '../driver.ts';
 import type { InstanceInformers } from '../instance-tools.ts';
@@ -29,17 +29,17 @@ export function listNetworkHosts(
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
     // Missing profiles are skipped, so that a NIC still loses an address whose grant the network has revoked.
-    const { devices } = expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
+    const { devices } = expandWithExistingProfiles(instance, (name) => profiles.get(formatKey({ namespace, name })));
     return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
       const desired = buildNetworkHost(instance, device, nic, network);
-      return withPort(desired, network, ports.get(formatKey({ namespace, name: desired.id }))) ?? [];
+      return withNetworkPortAddresses(desired, network, ports.get(formatKey({ namespace, name: desired.id }))) ?? [];
     });
   });
 }
 
 /** Returns the network to reconcile when a NetworkPort on this member gets other addresses or routes: its NIC may be in use. */
-export function listConcernedNetworks(
+export function listAffectedNetworks(
   { before, after }: InformerChange<NetworkPort>,
   memberName: string,
 ): readonly string[] {
@@ -57,7 +57,7 @@ export function listConcernedNetworks(
  * Whether a change to an Instance requires this host's networks to reconcile their NICs. A launch, start or stop does not,
  * because an instance registers its own NICs before it starts.
  */
-export function concernsNetworks({ before, after }: InformerChange<Instance>): boolean {
+export function changeAffectsNetworks({ before, after }: InformerChange<Instance>): boolean {
   if (after === undefined) return true;
   if (before === undefined) return !shouldRun(after);
   const wiringOf = ({ metadata, spec, status }: Instance) => [

@@ -2,22 +2,22 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { deviceId } from '../../../api/instance/device-names.ts';
-import { expandInstance, expandPresent } from '../../../api/instance/expand-instance.ts';
+import { expandInstance, expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { admitsNamespace, spansMembers } from '../../../api/network/network.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
-import { withPort } from '../../device/with-port.ts';
+import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
 import { networkInterfaceName, networkLabel } from '../../network/names.ts';
 import type { InstanceObservation, InstanceStep } from '../driver.ts';
-import type { Uses } from '../instance-tools.ts';
-import type { InstanceWorld } from './resolve-instance.ts';
-import { worldOf, type WorldDeps } from './world-of.ts';
+import type { PickTools } from '../instance-tools.ts';
+import type { InstanceReferenceLookup } from './resolve-instance.ts';
+import { createReferenceLookup, type ReferenceLookupDeps } from './create-reference-lookup.ts';
 
-export type DetachNicsDeps = WorldDeps & Uses<'driver' | 'events'>;
+export type DetachNicsDeps = ReferenceLookupDeps & PickTools<'driver' | 'events'>;
 
-type NicWorld = Pick<InstanceWorld, 'getNetwork' | 'getPort' | 'getProfile'>;
+type NicWorld = Pick<InstanceReferenceLookup, 'getNetwork' | 'getPort' | 'getProfile'>;
 
 /**
  * Detaches NICs that were removed from the spec or are no longer allowed, and returns whether there were any. An instance
@@ -32,11 +32,11 @@ export async function detachRemovedNics(
 ): Promise<boolean> {
   if (observed?.state !== 'Running') return false;
   const { name, runsWith, spec } = observed;
-  const world = worldOf(deps, stored.metadata);
+  const world = createReferenceLookup(deps, stored.metadata);
   const isGone = (device: DeviceSpec): boolean =>
     device.type === 'nic' &&
     device.isCutOff !== true &&
-    isWithdrawn(device, stored, world, () => deps.informers.networks.list());
+    isNicRemovedOrForbidden(device, stored, world, () => deps.informers.networks.list());
   const steps: InstanceStep[] = [
     // The definition is updated too, because a reboot from inside would otherwise attach the NIC again.
     ...(spec?.devices.some(isGone) === true
@@ -65,7 +65,7 @@ export async function detachRemovedNics(
   return steps.length > 0;
 }
 
-export function isWithdrawn(
+export function isNicRemovedOrForbidden(
   nicInfo: NicSpec,
   instance: Instance,
   world: NicWorld,
@@ -76,7 +76,7 @@ export function isWithdrawn(
       ? networkInterfaceName(name) === nicInfo.bridge
       : networkLabel(name, 'ovn') === nicInfo.network;
   const [device = '', { nic } = { nic: undefined }] =
-    [...expandPresent(instance, world.getProfile).devices].find(
+    [...expandWithExistingProfiles(instance, world.getProfile).devices].find(
       ([name]) => deviceId(instance.metadata.uid ?? '', name) === nicInfo.id,
     ) ?? [];
   if (nic === undefined) {
@@ -87,7 +87,7 @@ export function isWithdrawn(
   const network = world.getNetwork(nic.network);
   if (network === undefined) return false;
   const port = world.getPort(nicInfo.id);
-  const host = withPort(buildNetworkHost(instance, device, nic, network), network, port);
+  const host = withNetworkPortAddresses(buildNetworkHost(instance, device, nic, network), network, port);
   // The NIC stays while its port's allocation is merely pending.
   if (host === undefined) return findCondition(port?.status, 'Allocated')?.status === 'False';
   return host.nic?.refusal !== undefined;

@@ -1,7 +1,7 @@
 import { cloudInitIdAnnotation } from '../../../api/instance/adoption.ts';
 import { bootSettings } from '../../../api/defaults.ts';
 import { deviceId } from '../../../api/instance/device-names.ts';
-import { isHeld, isStopStateful } from '../../../api/placement/evacuation.ts';
+import { mustStayStopped, isStopStateful } from '../../../api/placement/evacuation.ts';
 import { expandInstance, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type {
@@ -11,9 +11,9 @@ import type {
   InstanceReadiness,
 } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
-import { listDenied, describeDenied, type HostAccess } from '../../../api/instance/host-access.ts';
+import { listDeniedHostAccess, describeDeniedHostAccess, type HostAccess } from '../../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../../api/image/requirements.ts';
-import { isCreatedOn, type HasParts } from '../../../api/is-created-on.ts';
+import { isCreatedOnMember, type PerMemberObject } from '../../../api/is-created-on-member.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
@@ -28,25 +28,25 @@ import { findVolumeMisuse, resolveVolume } from '../../device/volume.ts';
 import { buildNetworkHost, resolveNic } from '../../device/nic.ts';
 import { resolveNode } from '../../device/node.ts';
 import { resolveProxy } from '../../device/proxy.ts';
-import { withPort } from '../../device/with-port.ts';
-import { listTies } from '../backend/memory-ties.ts';
+import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
+import { listHostBoundDevices } from '../backend/memory-ties.ts';
 import { hasInputs } from '../backend/has-inputs.ts';
 import { describeInputs } from '../inputs/describe-inputs.ts';
 import { readLimits } from './read-limits.ts';
 import type { GuestData, InputsSpec, InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
-import { followsHost } from '../../device/find-nodes.ts';
+import { isMatchedToHostHardware } from '../../device/find-device-nodes.ts';
 import { resolveTpm } from '../../device/tpm.ts';
-import { describeUnserved } from '../../../api/instance/machines.ts';
+import { describeUnsupportedSettings } from '../../../api/instance/machines.ts';
 import { buildCloudSeed } from '../backend/build-cloud-seed.ts';
 import { resolveMachine } from './resolve-machine.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
 import { resolveGuestData } from './resolve-guest-data.ts';
 import { resolveKernel } from './resolve-kernel.ts';
 import { olderCloudInitKeys } from '../../../api/instance/config-keys.ts';
-import { describeWithheld } from '../../../api/instance/withheld-profile.ts';
+import { describeForbiddenProfileRef } from '../../../api/instance/withheld-profile.ts';
 
 /** The cached objects that an instance refers to. */
-export interface InstanceWorld {
+export interface InstanceReferenceLookup {
   readonly memberName: string;
   readonly getImage: (name: string) => Image | undefined;
   readonly getProfile: (name: string) => Profile | undefined;
@@ -67,10 +67,10 @@ export interface InstanceWorld {
   readonly hostAccess: HostAccess;
 }
 
-export type Resolution = { readonly kind: 'resolved'; readonly parts: InstanceParts } | Blocked;
+export type Resolution = { readonly kind: 'resolved'; readonly parts: InstanceParts } | BlockedResolution;
 
 /** The instance cannot proceed until another object changes. */
-export interface Blocked {
+export interface BlockedResolution {
   readonly kind: 'blocked';
   readonly reason: string;
   readonly message: string;
@@ -113,12 +113,12 @@ export interface InstanceParts {
 const savingGraceMs = 3_600_000;
 const environmentPrefix = 'environment.';
 
-export function resolveInstance(instance: Instance, world: InstanceWorld): Resolution {
+export function resolveInstance(instance: Instance, world: InstanceReferenceLookup): Resolution {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') {
     return blocked('ProfileNotFound', `profile "${expansion.profiles.join('", "')}" does not exist`);
   }
-  const withheld = describeWithheld(instance, world.getProfile);
+  const withheld = describeForbiddenProfileRef(instance, world.getProfile);
   if (withheld !== undefined) return blocked('NotAllowed', withheld);
   const { instance: expanded } = expansion;
   const root = [...expanded.devices.values()].find(({ disk }) => disk?.path === '/')?.disk;
@@ -129,13 +129,13 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
     );
   }
   const pool = world.getPool(root.pool);
-  if (pool === undefined || !isCreatedOn(pool, world.memberName)) {
+  if (pool === undefined || !isCreatedOnMember(pool, world.memberName)) {
     return blocked('PoolNotReady', describeNotReady(`pool ${root.pool}`, pool, world.memberName));
   }
-  const unserved = describeNoRootPool(pool) ?? describeUnserved(expanded);
+  const unserved = describeNoRootPool(pool) ?? describeUnsupportedSettings(expanded);
   if (unserved !== undefined) return blocked('NotServed', unserved);
-  const denied = listDenied(expanded, world.hostAccess);
-  if (denied.length > 0) return blocked('NotAllowed', describeDenied(denied, instance.metadata));
+  const denied = listDeniedHostAccess(expanded, world.hostAccess);
+  if (denied.length > 0) return blocked('NotAllowed', describeDeniedHostAccess(denied, instance.metadata));
   const image = world.getImage(instance.spec.image ?? '');
   const unmet = image && findUnmetRequirement(image, instance, expanded, world.cgroupVersion);
   if (unmet !== undefined) return blocked('ImageRequirementNotMet', unmet);
@@ -144,7 +144,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   const kernel = resolveKernel(expanded);
   const guestData = resolveGuestData(expanded);
   const inputs = describeInputs(expanded);
-  const followed = new Map([...expanded.devices].filter(([, device]) => followsHost(device)));
+  const followed = new Map([...expanded.devices].filter(([, device]) => isMatchedToHostHardware(device)));
   const parts: InstanceParts = {
     pool,
     devices,
@@ -171,7 +171,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
 }
 
 /** Returns the devices that resolve on their own, even if something else blocks the instance. */
-export function listResolvableDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
+export function listResolvableDevices(instance: Instance, world: InstanceReferenceLookup): readonly DeviceSpec[] {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') return [];
   return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);
@@ -201,7 +201,7 @@ function readStopGraceMs(
   devices: readonly ResolvedDevice[],
 ): number {
   const isShutDownInstead =
-    isHeld(instance) && listTies({ devices: devices.map(({ spec }) => spec) }).length > 0;
+    mustStayStopped(instance) && listHostBoundDevices({ devices: devices.map(({ spec }) => spec) }).length > 0;
   return isStopStateful(instance) && !isShutDownInstead
     ? savingGraceMs
     : bootSettings(boot).stopSeconds * 1_000;
@@ -225,21 +225,21 @@ function readSizes(
 
 function readMobility(
   { isMachine, migration }: ExpandedInstance,
-  { cpuModel }: InstanceWorld,
+  { cpuModel }: InstanceReferenceLookup,
 ): Pick<InstanceParts, 'cpuModel' | 'migration'> {
   return isMachine ? { cpuModel, migration } : {};
 }
 
 interface MissingDevice {
   readonly id: string;
-  readonly blocked: Blocked;
+  readonly blocked: BlockedResolution;
 }
 
 /** Omits the root disk, which is prepared separately. Disks are sorted in mount order. */
 function resolveDevices(
   instance: Instance,
   { devices }: ExpandedInstance,
-  world: InstanceWorld,
+  world: InstanceReferenceLookup,
 ): { readonly devices: readonly ResolvedDevice[]; readonly missing: readonly MissingDevice[] } {
   const resolved: ResolvedDevice[] = [];
   const missing: MissingDevice[] = [];
@@ -248,11 +248,11 @@ function resolveDevices(
     // NICs on a parent interface are omitted, because they may claim any address.
     if (nic === undefined || network === undefined || isParentType(network.spec.type)) return [];
     const desired = buildNetworkHost(instance, name, nic, network);
-    const host = withPort(desired, network, world.getPort(desired.id));
+    const host = withNetworkPortAddresses(desired, network, world.getPort(desired.id));
     return host === undefined ? [] : [{ network, host }];
   });
   for (const [name, device] of devices) {
-    if (followsHost(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
+    if (isMatchedToHostHardware(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
     const id = deviceId(instance.metadata.uid ?? '', name);
     const found =
       device.proxy === undefined
@@ -273,7 +273,7 @@ function resolveDevice(
   instance: Instance,
   name: string,
   { type, disk, nic, pci, tpm, unixDevice }: InstanceDevice,
-  world: InstanceWorld,
+  world: InstanceReferenceLookup,
 ): DeviceProblem | ResolvedDevice | undefined {
   const id = deviceId(instance.metadata.uid ?? '', name);
   if (type === 'tpm') return resolveTpm(id, name, tpm);
@@ -284,7 +284,7 @@ function resolveDevice(
   if (unixDevice !== undefined) return resolveNode(id, type, unixDevice);
   if (nic === undefined) return undefined;
   const network = world.getNetwork(nic.network);
-  if (network === undefined || !isCreatedOn(network, world.memberName)) {
+  if (network === undefined || !isCreatedOnMember(network, world.memberName)) {
     return blocked('NetworkNotReady', describeNotReady(`network ${nic.network}`, network, world.memberName));
   }
   return resolveNic(instance, name, nic, network, world.getPort(id), world.memberName);
@@ -293,7 +293,7 @@ function resolveDevice(
 function resolveVolumeDisk(
   { id, name, isMachine }: { readonly id: string; readonly name: string; readonly isMachine: boolean },
   disk: NonNullable<InstanceDevice['disk']>,
-  world: InstanceWorld,
+  world: InstanceReferenceLookup,
 ): DeviceProblem | ResolvedDevice {
   const volume = world.getVolume(disk.volume ?? '');
   const pool = volume && world.getPool(volume.spec.pool);
@@ -306,7 +306,7 @@ function resolveVolumeDisk(
 }
 
 /** Includes the message from this member's entry in the object's status. */
-function describeNotReady(what: string, object: HasParts | undefined, memberName: string): string {
+function describeNotReady(what: string, object: PerMemberObject | undefined, memberName: string): string {
   const part = object?.status?.members?.find(({ name }) => name === memberName);
   return `${what} is not ready on this member${part?.message === undefined ? '' : `: ${part.message}`}`;
 }
@@ -319,6 +319,6 @@ function environmentOf({ config }: ExpandedInstance): Readonly<Record<string, st
   );
 }
 
-function blocked(reason: string, message: string): Blocked {
+function blocked(reason: string, message: string): BlockedResolution {
   return { kind: 'blocked', reason, message };
 }

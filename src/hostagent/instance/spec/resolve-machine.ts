@@ -2,7 +2,7 @@ import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { deviceId } from '../../../api/instance/device-names.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
-import { namesWindows } from '../../../api/instance/machines.ts';
+import { isWindowsOs } from '../../../api/instance/machines.ts';
 import type { MachineSpec } from '../driver.ts';
 
 export function resolveMachine(
@@ -26,7 +26,7 @@ export function resolveMachine(
   // that affected the hardware.
   const isWindows =
     guestOS === undefined
-      ? version > 1 && namesWindows(image?.status?.properties?.['os'])
+      ? version > 1 && isWindowsOs(image?.status?.properties?.['os'])
       : guestOS === 'Windows';
   return {
     ...(version > 1 ? { version } : {}),

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
-import { findReachable } from '../backend/machine-changes.ts';
-import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
+import { findLiveApplicableSpec } from '../backend/machine-changes.ts';
+import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { normalizePath } from '../../../api/instance/device-paths.ts';
 
@@ -71,7 +71,7 @@ export interface SpecChanges {
 
 /** Compares the effective spec with the defined one. A device with any change is unplugged and plugged in again. */
 export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecChanges {
-  const { spec: wanted, waiting } = findReachable(runsWith, defined);
+  const { spec: wanted, waiting } = findLiveApplicableSpec(runsWith, defined);
   const isChanged = (field: keyof RuntimeSpec): boolean => !isDeepStrictEqual(runsWith[field], wanted[field]);
   const fields = Object.keys(effects) as (keyof RuntimeSpec)[]; // the type of `effects` has exactly these keys
   // In a VM, these apply only to exec, which always uses their current values.
@@ -99,7 +99,7 @@ export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecCh
 /** A disk that has grown, or a NIC with a new MTU, is updated without an unplug, because the guest is using it. */
 function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
   const now = wanted.find(({ id }) => id === had.id);
-  if (now?.type === 'nic') return hasOnlyOtherMtu(had, now);
+  if (now?.type === 'nic') return differsOnlyInMtu(had, now);
   return (
     had.type === 'drive' &&
     now?.type === 'drive' &&

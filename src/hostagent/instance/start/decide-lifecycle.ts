@@ -6,8 +6,8 @@ import type {
 } from '../../../api/generated/instance.ts';
 import { pausedAnnotation } from '../../../api/instance/adoption.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
-import { isAutostartIgnored, shouldRun } from '../../../api/instance/should-run.ts';
-import { isHeld } from '../../../api/placement/evacuation.ts';
+import { isAutostartOverridden, shouldRun } from '../../../api/instance/should-run.ts';
+import { mustStayStopped } from '../../../api/placement/evacuation.ts';
 
 /** The status fields for `boot.autostart`, `boot.restartPolicy` and `ephemeral`. An undefined field is removed. */
 export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
@@ -39,7 +39,7 @@ export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Life
   const { bootId, settings } = facts;
   // As in LXD, a reboot of the host does not trigger `boot.autostart` or end an ephemeral instance while an evacuation or a
   // hold keeps the instance stopped.
-  const isKeptStopped = facts.isOnHold || isHeld(instance);
+  const isKeptStopped = facts.isOnHold || mustStayStopped(instance);
   const hasRebooted = hostBoot?.epoch === epoch && hostBoot.id !== bootId && !isKeptStopped;
   // The boot is forgotten during a shutdown of the cluster, because the hold may be released before the host is back.
   const isTracked =
@@ -64,7 +64,7 @@ function decideAutostart(
 ): Lifecycle['autostart'] {
   const running = boot.autostart;
   const isPossible = running === true ? security.protectedFromStart !== true : state !== 'Running';
-  const earlier = isAutostartIgnored(instance) ? undefined : instance.status?.autostart;
+  const earlier = isAutostartOverridden(instance) ? undefined : instance.status?.autostart;
   const decided = hasRebooted && running !== undefined && isPossible ? { running, bootID: bootId } : earlier;
   return decided?.running === (instance.spec.running ?? true) ? undefined : decided;
 }

@@ -1,16 +1,16 @@
 import {
   findFailoverTarget,
   parseFailoverScope,
-  startsPath,
+  startPermissionPath,
   type FailoverScope,
 } from '../../../api/link/failover.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { briefLine } from '../../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 
 /** Sends a GET to a linked cluster, with a short deadline. The response is untrusted. */
-export type AskLinked = (link: string, path: string) => Promise<unknown>;
+export type GetFromLinkedCluster = (link: string, path: string) => Promise<unknown>;
 
 /**
  * Returns why this member may not start the namespace's instances: the namespace's heir, the cluster that it fails over to, may
@@ -22,7 +22,7 @@ export type FindFailoverBlocker = (namespace: KubernetesObject | undefined) => P
 const askEveryMs = 10_000;
 const maxOutputChars = 300;
 
-export function createFailoverCheck(ask: AskLinked, memberName: string, clock: Clock): FindFailoverBlocker {
+export function createFailoverCheck(ask: GetFromLinkedCluster, memberName: string, clock: Clock): FindFailoverBlocker {
   // Permission to start is cached for the life of this process, because the heir takes over only after it
   // has powered this host off.
   const allowed = new Set<string>();
@@ -33,7 +33,7 @@ export function createFailoverCheck(ask: AskLinked, memberName: string, clock: C
   function hear(heir: string): Promise<FailoverScope | string> {
     const last = asked.get(heir);
     if (last !== undefined && clock.monotonicMs() - last.atMs < askEveryMs) return last.answer;
-    const answer = ask(heir, startsPath).then(parseFailoverScope, describeError);
+    const answer = ask(heir, startPermissionPath).then(parseFailoverScope, describeError);
     asked.set(heir, { atMs: clock.monotonicMs(), answer });
     return answer;
   }
@@ -43,7 +43,7 @@ export function createFailoverCheck(ask: AskLinked, memberName: string, clock: C
     if (heir === undefined || allowed.has(`${heir} ${name}`)) return undefined;
     const answer = await hear(heir);
     if (typeof answer === 'string')
-      return `its failover target (heir), cluster ${heir}, is unreachable and may have taken over; if you are sure that it has not, run "muster project promote-replica ${name} --no-heir": ${briefLine(answer, maxOutputChars)}`;
+      return `its failover target (heir), cluster ${heir}, is unreachable and may have taken over; if you are sure that it has not, run "muster project promote-replica ${name} --no-heir": ${sanitizeAndTruncateLine(answer, maxOutputChars)}`;
     if (!answer.namespaces.includes(name))
       return `its failover target (heir), cluster ${heir}, is not a standby for namespace ${name}: it may have taken over`;
     if (!answer.members.includes(memberName))

@@ -3,19 +3,19 @@ import { ignoreReasons } from '../../../api/api-error.ts';
 import { namespaces, type Namespace } from '../../../api/builtin.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
-import { findOverwrite } from '../../../api/instance/claim.ts';
-import { heldReason, readReplicaState } from '../../../api/link/replica.ts';
+import { findBackupRestoreClaim } from '../../../api/instance/claim.ts';
+import { heldStoppedReason, readReplicaState } from '../../../api/link/replica.ts';
 import { isHeldForHandover } from '../../../api/placement/move.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import type { DeviceProblem } from '../../device/driver.ts';
-import type { Guard } from '../../lease/guard.ts';
+import type { LeaseWatchdog } from '../../lease/guard.ts';
 import { mayRun } from '../../lease/run-leases.ts';
-import type { Uses } from '../instance-tools.ts';
+import type { PickTools } from '../instance-tools.ts';
 import type { FindFailoverBlocker } from './failover-check.ts';
 
-export type StartObstacleDeps = Uses<'clock' | 'clusterApi' | 'memberName'> & {
+export type StartObstacleDeps = PickTools<'clock' | 'clusterApi' | 'memberName'> & {
   readonly findHeirObstacle: FindFailoverBlocker;
-  readonly guard: Pick<Guard, 'list' | 'nowMs'>;
+  readonly guard: Pick<LeaseWatchdog, 'list' | 'nowMs'>;
 };
 
 const startAnswerMs = 15_000;
@@ -37,7 +37,7 @@ export async function findStartObstacle(
   using deadline = createDeadline(clock, answerMs, 'checking its placement', signal);
   const [current, home] = await Promise.all([
     clusterApi.get(resource, { name, namespace }, deadline.signal),
-    askNamespace(clusterApi, namespace, deadline.signal),
+    fetchNamespace(clusterApi, namespace, deadline.signal),
   ]).catch((error: unknown) => {
     if (isRestart && !signal.aborted) return [stored, undefined] as const;
     throw error;
@@ -45,11 +45,11 @@ export async function findStartObstacle(
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldForHandover(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed' };
   }
-  const claim = findOverwrite(current);
-  if (claim?.keepsStopped === true) return { reason: heldReason, message: `kept stopped by ${claim.holder}` };
-  if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
+  const claim = findBackupRestoreClaim(current);
+  if (claim?.keepsStopped === true) return { reason: heldStoppedReason, message: `kept stopped by ${claim.holder}` };
+  if (current.spec.hold !== undefined) return { reason: heldStoppedReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')
-    return { reason: heldReason, message: 'its namespace is a standby' };
+    return { reason: heldStoppedReason, message: 'its namespace is a standby' };
   // A crashed instance has run since the host booted, so no failover target has powered this host off and taken over.
   const message = isRestart ? undefined : await findHeirObstacle(home);
   if (message !== undefined) return { reason: 'HeirMayRun', message };
@@ -58,7 +58,7 @@ export async function findStartObstacle(
 }
 
 /** Queries the API, because the namespace cache may still be empty after a restart, and a replica must never run. */
-export async function askNamespace(
+export async function fetchNamespace(
   clusterApi: StartObstacleDeps['clusterApi'],
   name: string,
   signal: AbortSignal,

@@ -5,10 +5,10 @@ import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
 import { keyOf } from '../../../api/resource.ts';
 import type { Informer } from '../../../runtime/informer.ts';
 import { commitDraft, type AgentTools } from '../../agent-tools.ts';
-import type { OwnReports } from './own-reports.ts';
+import type { OwnStatusWriteFilter } from './own-status-write-filter.ts';
 
 export interface CommitReportDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
-  readonly ownReports: OwnReports;
+  readonly ownReports: OwnStatusWriteFilter;
   readonly informers: { readonly members: Informer<Member> };
 }
 

@@ -1,11 +1,11 @@
 import type { ConditionText } from '../../../api/conditions.ts';
 import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
 import { deviceId } from '../../../api/instance/device-names.ts';
-import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { isParentType } from '../../../api/network/parent-network.ts';
 import type { ResolvedNic } from '../../device/driver.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
-import { withPort } from '../../device/with-port.ts';
+import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
 import type { Pass } from '../pass.ts';
 
@@ -29,7 +29,7 @@ export function readNics({
   if (resolution.kind === 'resolved')
     return { nics: resolution.parts.devices.filter((device) => device.type === 'nic') };
   const plugged = (observed?.runsWith?.devices ?? []).filter((device) => device.type === 'nic');
-  const wanted = [...expandPresent(stored, world.getProfile).devices].filter(
+  const wanted = [...expandWithExistingProfiles(stored, world.getProfile).devices].filter(
     ([, { nic }]) => nic !== undefined,
   );
   const nics = wanted.flatMap(([name, { nic }]): ResolvedNic | [] => {
@@ -48,14 +48,14 @@ export function readNics({
       type: 'nic',
       network,
       spec,
-      host: withPort(desired, network, world.getPort(spec.id)) ?? desired,
+      host: withNetworkPortAddresses(desired, network, world.getPort(spec.id)) ?? desired,
     };
   });
   return { nics, isDetached: wanted.length > 0 && plugged.length === 0 && observed?.runsWith !== undefined };
 }
 
 /** Returns why a running instance cannot be reached on one of its networks. */
-export function findUnreachable(facts: NetworkFacts): ConditionText | undefined {
+export function findConnectivityProblem(facts: NetworkFacts): ConditionText | undefined {
   if (facts.isDetached === true)
     return { status: 'False', reason: 'NoAddress', message: 'none of its NICs is attached' };
   const missing = missingAddresses(facts);

@@ -1,14 +1,14 @@
-import { shutdownHold } from '../../../api/cluster/shutdown.ts';
-import { evacuatedReason, isHeld, readStay } from '../../../api/placement/evacuation.ts';
+import { stoppedByShutdownCondition } from '../../../api/cluster/shutdown.ts';
+import { evacuatedReason, mustStayStopped, readEvacuationRecord } from '../../../api/placement/evacuation.ts';
 import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../api/generated/instance.ts';
-import { heldReason } from '../../../api/link/replica.ts';
+import { heldStoppedReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { ConditionText } from '../../../api/conditions.ts';
-import { listSome } from '../../../base/list-some.ts';
+import { formatTruncatedList } from '../../../base/format-truncated-list.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
-import { hasEnded, hasExited, shouldRun } from '../../../api/instance/should-run.ts';
-import { findUnreachable, missingAddresses, type NetworkFacts } from './connectivity.ts';
+import { hasEphemeralInstanceEnded, hasExited, shouldRun } from '../../../api/instance/should-run.ts';
+import { findConnectivityProblem, missingAddresses, type NetworkFacts } from './connectivity.ts';
 
 /** The facts at the end of one reconcile. */
 export interface InstanceFacts extends NetworkFacts {
@@ -41,17 +41,17 @@ export function reportInstance(facts: InstanceFacts): InstanceReport {
 }
 
 /** Reports an instance that an evacuation keeps stopped as not ready, because its spec wants it running. */
-export function explainHold(stored: Instance, report: InstanceReport): InstanceReport {
-  const { hold, message = '' } = readStay(stored);
+export function explainEvacuationStop(stored: Instance, report: InstanceReport): InstanceReport {
+  const { hold, message = '' } = readEvacuationRecord(stored);
   if (
-    !isHeld(stored) ||
+    !mustStayStopped(stored) ||
     report.running.reason !== 'Stopped' ||
     !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } })
   )
     return report;
   const held: ConditionText =
     hold === undefined
-      ? shutdownHold
+      ? stoppedByShutdownCondition
       : {
           status: 'False',
           reason: evacuatedReason,
@@ -69,7 +69,7 @@ export function explainLifecycle(instance: Instance, report: InstanceReport): In
     running: { ...report.running, message },
     ready: report.ready.reason === reason ? { ...report.ready, message } : report.ready,
   });
-  if (reason === 'Stopped' && hasEnded(instance))
+  if (reason === 'Stopped' && hasEphemeralInstanceEnded(instance))
     return explain('it is ephemeral and has stopped, so it is being deleted');
   if (reason === 'Stopped' && hasExited(instance)) return explainExit(instance, report);
   if (reason === 'Stopped' && autostart?.running === false)
@@ -187,7 +187,7 @@ function describeRunning(facts: InstanceFacts): ConditionText {
   }
   if (failure !== undefined) return { status: 'False', reason: 'Failed', message: failure };
   if (wait !== undefined) return { status: 'False', reason: wait.reason, message: wait.message };
-  if (hold !== undefined) return { status: 'False', reason: heldReason, message: hold };
+  if (hold !== undefined) return { status: 'False', reason: heldStoppedReason, message: hold };
   if (!wantsRunning) return { status: 'False', reason: 'Stopped', message: 'stopped as requested' };
   return { status: 'False', reason: 'NotStarted', message: '' };
 }
@@ -200,7 +200,7 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
   if (wantsRunning && facts.wantsFrozen === true && running.reason === 'Frozen') return running;
   const isUp = running.status === 'True' && running.reason === 'Running';
   if (!wantsRunning) {
-    return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
+    return { ...running, status: ['Stopped', heldStoppedReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
   return explainUnresponsive(facts) ?? { status: 'True', reason: 'Ready', message: prepared.message };
@@ -210,9 +210,9 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
 export function explainUnresponsive(facts: InstanceFacts): ConditionText | undefined {
   const { missing = [] } = facts;
   if (missing.length > 0)
-    return { status: 'False', reason: 'Disconnected', message: `its host lacks ${listSome(missing)}` };
+    return { status: 'False', reason: 'Disconnected', message: `its host lacks ${formatTruncatedList(missing)}` };
   // Hung firmware is also the cause of a missing address.
-  const unreachable = facts.observed?.isFirmwareHung === true ? undefined : findUnreachable(facts);
+  const unreachable = facts.observed?.isFirmwareHung === true ? undefined : findConnectivityProblem(facts);
   return unreachable ?? (facts.unready && { status: 'False', ...facts.unready });
 }
 

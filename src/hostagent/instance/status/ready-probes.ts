@@ -8,11 +8,11 @@ import { runProbe } from './run-probe.ts';
 /** Runs readiness commands in the background, because one may hang and a reconcile holds a worker. */
 export interface ReadyProbes {
   /** Returns the last exit code since this start, or undefined. Runs the command again unless the result is recent or final. */
-  read(name: string, startedAtMs: number, question: Question): number | undefined;
+  read(name: string, startedAtMs: number, question: ReadinessProbeRequest): number | undefined;
   forget(name: string): void;
 }
 
-export interface Question {
+export interface ReadinessProbeRequest {
   /** An instance has one probe per subject. */
   readonly subject: string;
   readonly command: readonly string[];
@@ -23,7 +23,7 @@ export interface Question {
 interface Probe {
   readonly name: string;
   readonly startedAtMs: number;
-  readonly question: Question;
+  readonly question: ReadinessProbeRequest;
   exitCode?: number;
   dueMs: number;
   /** Removes the probe from the queue. */

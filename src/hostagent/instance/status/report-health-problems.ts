@@ -3,13 +3,13 @@ import { degradedCondition, findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { servingCondition } from '../../../api/report-condition.ts';
 import { setAgentCondition } from '../../agent-tools.ts';
-import type { Uses } from '../instance-tools.ts';
+import type { PickTools } from '../instance-tools.ts';
 import { hostNameOf } from '../names.ts';
 import type { Pass } from '../pass.ts';
 
 /** Sets `Degraded`, which is absent while the instance has no trouble. */
 export function reportHealthProblems(
-  { clock, health }: Uses<'clock' | 'health'>,
+  { clock, health }: PickTools<'clock' | 'health'>,
   pass: Pass,
   draft: Instance,
 ): void {
@@ -38,7 +38,7 @@ const requested: ReadonlySet<string> = new Set(['Draining', 'Frozen', 'Stopping'
 
 /** Records an Event when a running instance stops serving, and when it serves again. */
 export function recordReadiness(
-  { events, health }: Uses<'events' | 'health'>,
+  { events, health }: PickTools<'events' | 'health'>,
   before: Instance,
   after: Instance,
 ): void {

@@ -4,42 +4,42 @@ import { wantsFrozen } from '../../../api/defaults.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Instance, InstanceStatusAssignedAddress } from '../../../api/generated/instance.ts';
 import { formatHeldAddress } from '../../../api/instance/is-address-refused.ts';
-import { arrivingReason, cannotMoveReason, isHandedOver } from '../../../api/placement/move.ts';
+import { liveMoveArrivingReason, cannotMoveReason, isHandedOver } from '../../../api/placement/move.ts';
 import { recheckStalledMs, servingCondition } from '../../../api/report-condition.ts';
 import { isSameMessage } from '../../../api/shown-text.ts';
-import { awaitsStart, reportReplacement, dateReplacement } from '../../../api/storage/disk-requests.ts';
+import { mustReportOperationStarted, reportDiskReplacement, recordDiskReplacementTime } from '../../../api/storage/disk-requests.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { setAgentCondition } from '../../agent-tools.ts';
 import type { DeviceDrivers } from '../../device/attach-device.ts';
 import type { NicDriver } from '../../device/nic-driver.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { awaitingRelease } from '../../move/joined-disks.ts';
+import { awaitingDiskReleaseMessage } from '../../move/joined-disks.ts';
 import { describeRawDisk } from '../../storage/raw/raw-device.ts';
 import type { InstanceObservation } from '../driver.ts';
-import type { Uses } from '../instance-tools.ts';
+import type { PickTools } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
-import { withLifecycle, describeWait, isWantedUp, type PlanDeps } from '../plan-with-restarts.ts';
+import { withLifecycle, describeWait, shouldBeRunning, type PlanDeps } from '../plan-with-restarts.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from './commit-report.ts';
 import { missingAddresses, readNics } from './connectivity.ts';
-import { describeCarriedOut } from './describe-carried-out.ts';
-import { findUnready, type UnreadyDeps } from './find-unready.ts';
+import { buildRestoreRebuildStatus } from './build-restore-rebuild-status.ts';
+import { findFailingReadinessCheck, type ReadinessCheckDeps } from './find-failing-readiness-check.ts';
 import {
   addressRecheckMs,
   reportInstance,
   writeRunStatus,
-  explainHold,
+  explainEvacuationStop,
   explainLifecycle,
   type InstanceFacts,
 } from './instance-status.ts';
 import { recordReadiness, reportHealthProblems } from './report-health-problems.ts';
-import { describeServing, findRestartForNetwork, recheckCutOffMs } from './serving.ts';
+import { buildServingCondition, findRestartForNetwork, networkRestartRecheckMs } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
   PlanDeps &
-  UnreadyDeps &
-  Uses<'disks' | 'events' | 'health'> & { readonly devices: Pick<DeviceDrivers, 'nic'> };
+  ReadinessCheckDeps &
+  PickTools<'disks' | 'events' | 'health'> & { readonly devices: Pick<DeviceDrivers, 'nic'> };
 
 const blockedRecheckMs = 2_000;
 const hardwareRecheckMs = 3_000;
@@ -65,7 +65,7 @@ export async function reportStatus(
   if (
     pass.progress !== undefined &&
     findCondition(stored.status, 'Prepared')?.reason === 'Failed' &&
-    !awaitsStart(stored)
+    !mustReportOperationStarted(stored)
   )
     return progressRecheckMs;
   const message = failure === undefined ? undefined : describeError(failure);
@@ -82,7 +82,7 @@ export async function reportStatus(
   if (message !== undefined && !isTold(stored, message))
     deps.events.record(stored, 'Warning', 'Failed', message);
   const draft = structuredClone(withLifecycle(pass));
-  const report = explainLifecycle(draft, explainHold(draft, reportInstance(facts)));
+  const report = explainLifecycle(draft, explainEvacuationStop(draft, reportInstance(facts)));
   const ready = describeMoving(stored, report.ready);
   const status = (draft.status ??= {});
   status.state = report.state;
@@ -90,7 +90,7 @@ export async function reportStatus(
   writeRunStatus(status, facts);
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
   if (pass.disk !== undefined)
-    Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
+    Object.assign(status, buildRestoreRebuildStatus(stored, pass.disk), { recovery: undefined });
   const hasLevel = hasFeature(pass.world, 'servingCondition');
   if (hasLevel) status.assignedAddresses = await readAssignedAddresses(deps.devices.nic, pass, clock.now());
   if (hasLevel && pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
@@ -99,8 +99,8 @@ export async function reportStatus(
   if (pass.rootfs !== undefined && stored.spec.type === 'virtual-machine')
     status.rawDisk = await describeRawDisk(pass.rootfs);
   const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
-  reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
-  dateReplacement(stored, status, deps.clock.now());
+  reportDiskReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
+  recordDiskReplacementTime(stored, status, deps.clock.now());
   status.awaitsDefinition =
     (facts.prepared.reason === 'Preparing' && pass.progress === undefined) || undefined;
   setAgentCondition(draft, status, 'Prepared', facts.prepared, clock.now());
@@ -112,7 +112,7 @@ export async function reportStatus(
       draft,
       status,
       servingCondition,
-      describeServing(stored, facts, report.running),
+      buildServingCondition(stored, facts, report.running),
       clock.now(),
     );
   setAgentCondition(draft, status, 'Ready', ready, clock.now());
@@ -124,7 +124,7 @@ export async function reportStatus(
   return Math.min(
     recheckAfter(facts, pass, clock.now()),
     recheckStalledMs(ready, status) ?? Infinity,
-    recheckCutOffMs(status) ?? Infinity,
+    networkRestartRecheckMs(status) ?? Infinity,
     livenessMs,
   );
 }
@@ -156,13 +156,13 @@ async function gatherFacts(
   const network = { observed, addresses, missing: pass.missing, ...readNics(pass) };
   const hasAddresses = missingAddresses(network).length === 0;
   return {
-    wantsRunning: isWantedUp(pass),
+    wantsRunning: shouldBeRunning(pass),
     hold: pass.hold,
     wantsFrozen: wantsFrozen(pass.stored.spec),
     prepared: describePrepared(pass, failure),
     ...network,
     wait: plan.wait && { reason: plan.wait.reason, message: describeWait(deps, pass) },
-    unready: isUp ? await findUnready(deps, pass, hasAddresses) : undefined,
+    unready: isUp ? await findFailingReadinessCheck(deps, pass, hasAddresses) : undefined,
     failure,
   };
 }
@@ -195,7 +195,7 @@ function describePrepared(pass: Pass, failure: string | undefined): ConditionTex
   const { resolution, observed, progress, stored, disk } = pass;
   if (resolution.kind === 'blocked') return describeBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
-  if (disk?.joined !== undefined) return { status: 'True', reason: arrivingReason, message: awaitingRelease };
+  if (disk?.joined !== undefined) return { status: 'True', reason: liveMoveArrivingReason, message: awaitingDiskReleaseMessage };
   if (observed !== undefined)
     return (
       describeStaleInputs(pass) ??

@@ -2,13 +2,13 @@ import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { stalledAfterMs, servingCondition } from '../../../api/report-condition.ts';
-import { findUnreachable } from './connectivity.ts';
+import { findConnectivityProblem } from './connectivity.ts';
 import { explainUnresponsive, type InstanceFacts } from './instance-status.ts';
 
 const cutOffReason = 'CutOff';
 
 /** Computes `Serving`. Unlike `Ready`, it ignores changes of the spec that are pending, refused or have failed. */
-export function describeServing(
+export function buildServingCondition(
   stored: Instance,
   facts: InstanceFacts,
   running: ConditionText,
@@ -45,7 +45,7 @@ export function findRestartForNetwork(
 }
 
 /** Returns the delay until `findRestartForNetwork` is due. No event wakes the instance then. */
-export function recheckCutOffMs(status: Instance['status']): number | undefined {
+export function networkRestartRecheckMs(status: Instance['status']): number | undefined {
   const isCutOff = findCondition(status, servingCondition)?.reason === cutOffReason;
   return isCutOff && findCondition(status, 'Prepared')?.reason === 'Prepared' ? stalledAfterMs : undefined;
 }
@@ -56,7 +56,7 @@ function findLostNetwork({ status }: Instance, facts: InstanceFacts): string | u
   const isSameRun = status?.startedAt === formatTimestamp(facts.observed?.startedAtMs ?? 0);
   if (!isSameRun || facts.observed?.pid !== status.pid) return undefined;
   const lost =
-    before?.status === 'True' || before?.reason === cutOffReason ? findUnreachable(facts) : undefined;
+    before?.status === 'True' || before?.reason === cutOffReason ? findConnectivityProblem(facts) : undefined;
   return lost?.reason === 'NoAddress' && facts.isDetached !== true
     ? `${lost.message}; if the guest does not request one, restart the instance`
     : lost?.message;

@@ -3,15 +3,15 @@ import type { MemberStatusStray } from '../../../api/generated/member.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
 import type { ObjectName } from '../../../api/resource.ts';
 import type { WorkResult } from '../../../runtime/work-queue.ts';
-import { listDiscards } from '../../../api/healing/strays.ts';
-import { evaluateCopy } from '../../move/evaluate-copy.ts';
+import { listStrayIdsToDiscard } from '../../../api/healing/strays.ts';
+import { decideLeftoverCopyAction } from '../../move/decide-leftover-copy-action.ts';
 import { mayBePausedByMove } from '../../move/paused-by-move.ts';
 import { removeCopy } from '../../move/spare-disk.ts';
 import { isUnusedByOtherMembers } from '../../storage/shared/find-orphans.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { RemovalScope } from '../disk/instance-disks.ts';
-import { restoreObject, type FoundRecord } from '../instance-records.ts';
-import type { Uses, Watches } from '../instance-tools.ts';
+import { instanceFromRecord, type FoundRecord } from '../instance-records.ts';
+import type { PickTools, PickInformers } from '../instance-tools.ts';
 import { listInstanceIds } from './list-instance-ids.ts';
 import { evaluateStray, type StrayVerdict } from './evaluate-stray.ts';
 import { instanceHostName, volumeName } from '../names.ts';
@@ -19,9 +19,9 @@ import { ownsContainer } from './owns-container.ts';
 import { planRemoval } from '../plan.ts';
 import { removeFromHost } from '../remove-instance.ts';
 import type { StrayList } from './stray-list.ts';
-import { type TrashStrayDeps, findDisplacement, trashStray } from './trash-stray.ts';
+import { type TrashStrayDeps, findDisplacedDisk, trashStray } from './trash-stray.ts';
 
-export type StrayDeps = TrashStrayDeps & Uses<'logger'> & Watches<'members'> & { readonly strays: StrayList };
+export type StrayDeps = TrashStrayDeps & PickTools<'logger'> & PickInformers<'members'> & { readonly strays: StrayList };
 
 // The API may briefly be ahead of the cache.
 const cacheRecheckMs = 500;
@@ -95,11 +95,11 @@ async function settle(
   const facts = factsOf(deps, found);
   const stray = { ...found, isForAll: facts.isEnded && !isCurrent };
   const record = typeof found.record === 'object' ? found.record : undefined;
-  const copy = record && evaluateCopy(record, current, deps.memberName);
+  const copy = record && decideLeftoverCopyAction(record, current, deps.memberName);
   if (copy === 'keep') return { waitMs: runningRecheckMs };
   const verdict = evaluateStray(facts, current);
   const { fate, reason } = verdict;
-  const how = record && fate !== 'remove' ? await findDisplacement(deps, record, current) : undefined;
+  const how = record && fate !== 'remove' ? await findDisplacedDisk(deps, record, current) : undefined;
   if (record !== undefined && how !== undefined) {
     const isStopped = (found.observed?.state ?? 'Stopped') === 'Stopped';
     if (isStopped || copy === 'remove') {
@@ -151,7 +151,7 @@ async function findStrays(
 
 function factsOf({ informers, memberName }: StrayDeps, { id, record, observed }: Stray) {
   const known = record === 'unreadable' ? undefined : record;
-  const isDiscarded = listDiscards(informers.members.get(memberName)).includes(id);
+  const isDiscarded = listStrayIdsToDiscard(informers.members.get(memberName)).includes(id);
   return {
     uid: known?.uid ?? (observed?.uid === '' ? undefined : observed?.uid),
     isDeleted: known?.isDeleted === true,
@@ -248,6 +248,6 @@ function describeStray(
     name,
     state,
     reason,
-    ...(isKnown ? { manifest: JSON.stringify(restoreObject(record)) } : {}),
+    ...(isKnown ? { manifest: JSON.stringify(instanceFromRecord(record)) } : {}),
   };
 }

@@ -1,23 +1,23 @@
 import type { Instance } from '../../../api/generated/instance.ts';
-import { isHealedSince, isSetBackSince } from '../../../api/healing/run-lease.ts';
+import { isHealedSince, isHealedFromStandbySince } from '../../../api/healing/run-lease.ts';
 import { volumeName } from '../../../api/storage/disk-names.ts';
 import type { RemoveCopyDeps } from '../../move/spare-disk.ts';
-import { describeFormer, findSwapAway, swapRecheckMs } from '../../trash/swap-disk.ts';
-import { type Displacement, type Trash } from '../../trash/trash.ts';
-import { type InstanceRecord, restoreObject } from '../instance-records.ts';
+import { withReplacedDiskStatus, findDiskDisplacedBySwap, swapRecheckMs } from '../../trash/swap-disk.ts';
+import { type DisplacedDisk, type Trash } from '../../trash/trash.ts';
+import { type InstanceRecord, instanceFromRecord } from '../instance-records.ts';
 import { hostNameOf } from '../names.ts';
-import { removeFromHost, removeGuest } from '../remove-instance.ts';
+import { removeFromHost, removeInstanceKeepDisk } from '../remove-instance.ts';
 
 export type TrashStrayDeps = RemoveCopyDeps & {
   readonly trash: Pick<Trash, 'keepDisplaced' | 'takes' | 'takesStrays'>;
 };
 
 /** Decides whether the disk of an instance that is not placed here goes to the trash once it is stopped, and as what. */
-export async function findDisplacement(
+export async function findDisplacedDisk(
   { disks, memberName, trash }: TrashStrayDeps,
   record: InstanceRecord,
   current: Instance | undefined,
-): Promise<Displacement | undefined> {
+): Promise<DisplacedDisk | undefined> {
   const { disk, isDeleted, move, object, uid } = record;
   if (!trash.takesStrays() || disk?.isMade !== true || disk.sparePool !== undefined) return undefined;
   if (isDeleted === true || move === 'arriving' || (await disks.isShared(disk.pool))) return undefined;
@@ -25,8 +25,8 @@ export async function findDisplacement(
   const { epoch } = object.status ?? {};
   const renameBy = `epoch ${epoch ?? 0}`;
   if (current.status?.member === undefined) return undefined;
-  if (isSetBackSince(current, epoch))
-    return { reason: 'Stray', ...findSwapAway(current, memberName), renameBy };
+  if (isHealedFromStandbySince(current, epoch))
+    return { reason: 'Stray', ...findDiskDisplacedBySwap(current, memberName), renameBy };
   // The instance has gone on with all that is in the copy of a move.
   if (move !== undefined) return undefined;
   if (!isHealedSince(current, epoch)) return { reason: 'Stray', renameBy };
@@ -40,16 +40,16 @@ export async function trashStray(
     record,
     current,
     how,
-  }: { readonly record: InstanceRecord; readonly current: Instance | undefined; readonly how: Displacement },
+  }: { readonly record: InstanceRecord; readonly current: Instance | undefined; readonly how: DisplacedDisk },
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const hostName = hostNameOf(record.object);
   const volume = volumeName(hostName, record.uid);
   const { pool = '', sizeBytes } = record.disk ?? {};
-  const waitMs = await removeGuest(deps, hostName, volume, signal);
+  const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return waitMs;
   const swap = how.reason === 'Swapped' ? current?.status?.swap : undefined;
-  const owner = swap === undefined ? restoreObject(record) : describeFormer(restoreObject(record), swap);
+  const owner = swap === undefined ? instanceFromRecord(record) : withReplacedDiskStatus(instanceFromRecord(record), swap);
   if (!(await deps.trash.keepDisplaced(owner, { pool, volume, sizeBytes }, how, signal)))
     return swapRecheckMs;
   // What is left under the former name is the state of its transfers.

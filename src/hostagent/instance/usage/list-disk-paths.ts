@@ -15,7 +15,7 @@ export function listDiskPaths(spec: RuntimeSpec | undefined): ReadonlyMap<string
 }
 
 /** Returns the usage by mount point, where the pool measures it. */
-export function selectSpaces(
+export function selectUsageByMountPoint(
   paths: ReadonlyMap<string, string>,
   spaces: ReadonlyMap<string, DiskSpace>,
 ): Readonly<Record<string, DiskSpace>> {

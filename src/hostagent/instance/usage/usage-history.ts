@@ -1,5 +1,5 @@
 import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
-import { compareUsage } from './compare-usage.ts';
+import { computeUsageRates } from './compute-usage-rates.ts';
 import type { HostUsage } from './usage-meter.ts';
 
 export const sampleEveryMs = 60_000;
@@ -22,9 +22,9 @@ export class UsageHistory {
     if (before === undefined || usage.atMs <= before.atMs) return;
     const span = { atMs: usage.atMs, seconds: (usage.atMs - before.atMs) / 1_000 };
     const instances = Object.entries(usage.instances).map(
-      ([uid, after]) => [uid, compareUsage(before.instances[uid], after, span)] as const,
+      ([uid, after]) => [uid, computeUsageRates(before.instances[uid], after, span)] as const,
     );
-    this.#rounds.push({ host: compareUsage(before.host, usage.host, span), instances: new Map(instances) });
+    this.#rounds.push({ host: computeUsageRates(before.host, usage.host, span), instances: new Map(instances) });
     if (this.#rounds.length > keptCount) this.#rounds.shift();
   }
 

@@ -5,12 +5,12 @@ import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
-import { numberAfter, parseInterfaces } from '../../cgroup/read-usage.ts';
+import { parseNumberAfterKey, parseInterfaces } from '../../cgroup/read-usage.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceUsage } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
-import { compareUsage } from './compare-usage.ts';
-import { listDiskPaths, selectSpaces } from './list-disk-paths.ts';
+import { computeUsageRates } from './compute-usage-rates.ts';
+import { listDiskPaths, selectUsageByMountPoint } from './list-disk-paths.ts';
 
 /** The usage of this host and its instances. Rates cover the interval before `atMs`. */
 export interface HostUsage {
@@ -124,14 +124,14 @@ export class UsageMeter {
 function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<string, DiskSpace>): HostUsage {
   const windowMs = after.monotonicMs - before.monotonicMs;
   const withLoad = <T extends InstanceUsage>(from: InstanceUsage, to: T): Load & T => {
-    const { cpuCount, bytesPerSecond } = compareUsage(from, to, {
+    const { cpuCount, bytesPerSecond } = computeUsageRates(from, to, {
       atMs: after.atMs,
       seconds: windowMs / 1_000,
     });
     return { ...to, cpuCount, bytesPerSecond };
   };
   const instances = [...after.instances].map(([uid, usage]) => {
-    const { '/': space, ...volumes } = selectSpaces(after.disks.get(uid) ?? new Map(), spaces);
+    const { '/': space, ...volumes } = selectUsageByMountPoint(after.disks.get(uid) ?? new Map(), spaces);
     return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space, volumes })] as const;
   });
   return {
@@ -149,7 +149,7 @@ function readHostUsage(): InstanceUsage {
   const read = (name: string): string => readFileSync(`/proc/${name}`, 'utf8');
   const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
   const paging = read('vmstat');
-  const bytesOf = (name: string): number => (numberAfter(paging, name) ?? 0) * 1_024;
+  const bytesOf = (name: string): number => (parseNumberAfterKey(paging, name) ?? 0) * 1_024;
   // Host-side interfaces of instances have no address, and are counted with their instances.
   const addressed = networkInterfaces();
   return {

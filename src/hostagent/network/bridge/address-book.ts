@@ -7,7 +7,7 @@ import {
   countRanges,
   formatIpv4,
   isInRanges,
-  lendableRanges,
+  allocatableRanges,
   parseIpv4,
   usableRange,
   walkRanges,
@@ -111,11 +111,11 @@ export class AddressBook {
   #canLend(ipv4: Ipv4Spec | undefined, id: string, address: string): boolean {
     if (ipv4 === undefined || address === hostOfCidr(ipv4.address) || isForRouters(ipv4, address))
       return false;
-    return isInRanges(lendableRanges(ipv4), address) && (this.#holders.get(address) ?? id) === id;
+    return isInRanges(allocatableRanges(ipv4), address) && (this.#holders.get(address) ?? id) === id;
   }
 
   #lend({ name }: NetworkSpec, ipv4: Ipv4Spec, id: string, leases: Leases): string {
-    const ranges = lendableRanges(ipv4);
+    const ranges = allocatableRanges(ipv4);
     const lent = new Set(leases.values());
     const free = walkRanges(ranges, id).find((one) => !lent.has(one) && this.#canLend(ipv4, id, one));
     if (free !== undefined) return free;
@@ -162,7 +162,7 @@ function refuseForeignIpv6({ name, ipv6 }: NetworkSpec, address: string): void {
 
 function isForRouters(ipv4: Ipv4Spec | undefined, address: string): boolean {
   const { address: subnet = '', ovnRanges: dhcpRanges = [] } = ipv4 ?? {};
-  return dhcpRanges.length > 0 && isInRanges(lendableRanges({ address: subnet, dhcpRanges }), address);
+  return dhcpRanges.length > 0 && isInRanges(allocatableRanges({ address: subnet, dhcpRanges }), address);
 }
 
 function refuseOutside(network: string, subnet: string, address: string): void {

@@ -5,8 +5,8 @@ import { isAccessible } from '../../../base/is-accessible.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { readOnce } from '../../../base/read-once.ts';
 import { KeyedMutex } from '../../../base/keyed-mutex.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
-import { keptTablesOf } from '../../drift/kept-tables.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
+import { enforcedNftTablesOf } from '../../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import type {
@@ -16,13 +16,13 @@ import type {
   NetworkRef,
   NetworkSpec,
   NetworkStep,
-  Piece,
+  NetworkComponent,
 } from '../driver.ts';
 import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forwarding.ts';
-import { keepForNetwork } from '../keep-for-network.ts';
+import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
-import { buildBlockedPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
+import { buildBlockedPort, buildUnfilteredPortRules, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressBook, type NicAddresses } from './address-book.ts';
@@ -30,15 +30,15 @@ import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsDirectory } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
 import { expectBridge } from './expect-bridge.ts';
-import { putFarRoutes, farRoutesFile } from './far-routes.ts';
+import { setRemoteNicRoutes, remoteNicRoutesFile } from './far-routes.ts';
 import { firewallTable } from './firewall.ts';
-import { describeLink, findLink, listLinks, putLink } from './link.ts';
+import { describeLink, findLink, listLinks, ensureBridgeLink } from './link.ts';
 import { BridgePolicies } from './policy/bridge-policies.ts';
 import { PortRoutes } from './port-routes.ts';
 import { readBridgeState } from './read-state.ts';
-import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
+import { digestOf, forwardingEnabledMarker, bridgeComponentIds, renderBridge } from './render-bridge.ts';
 import { trunkTable } from './trunk-rules.ts';
-import { findTunnels, putTunnel, removeTunnel, tunnelPiece } from './tunnels.ts';
+import { findTunnels, putTunnel, removeTunnel, tunnelComponentPrefix } from './tunnels.ts';
 import { containsSubnet } from '../../../base/net/subnets.ts';
 
 export interface BridgeDriverDeps {
@@ -121,7 +121,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       await toolsOf(network).dnsmasq.putNames(
         names.map(({ name, address }) => `${address} ${name}\n`).join(''),
       );
-      await putFarRoutes(toolsOf(network), network, routes, signal);
+      await setRemoteNicRoutes(toolsOf(network), network, routes, signal);
     },
   };
 }
@@ -156,14 +156,14 @@ async function observe(
   const link = findLink(links, network);
   const own = link?.ownerUid === undefined ? undefined : link;
   const found = {
-    [pieceIds.trunk]: parseFirewallDigest(chains, trunkTable(network.interface)),
-    [pieceIds.link]: own && (own.isUp ? digestOf(describeLink(own)) : 'down'),
-    [pieceIds.firewall]: parseFirewallDigest(chains, firewallTable(network.interface)),
+    [bridgeComponentIds.trunk]: parseFirewallDigest(chains, trunkTable(network.interface)),
+    [bridgeComponentIds.link]: own && (own.isUp ? digestOf(describeLink(own)) : 'down'),
+    [bridgeComponentIds.firewall]: parseFirewallDigest(chains, firewallTable(network.interface)),
     ...Object.fromEntries(findTunnels(links, network)),
-    [pieceIds.forwardIpv4]: forwardsIpv4 ? isForwarded : undefined,
-    [pieceIds.forwardIpv6]: forwardsIpv6 ? isForwarded : undefined,
+    [bridgeComponentIds.forwardIpv4]: forwardsIpv4 ? forwardingEnabledMarker : undefined,
+    [bridgeComponentIds.forwardIpv6]: forwardsIpv6 ? forwardingEnabledMarker : undefined,
     // A dnsmasq whose interface has disappeared listens on nothing, so it is restarted with the interface.
-    [pieceIds.service]: service && (own === undefined ? 'deaf' : service),
+    [bridgeComponentIds.service]: service && (own === undefined ? 'deaf' : service),
   };
   return {
     ...(own?.ownerUid === undefined ? {} : { ownerUid: own.ownerUid }),
@@ -180,13 +180,13 @@ function keepBridge(
   { pieces }: NetworkObservation,
 ): void {
   const rules = renderBridge(spec, directory).filter(
-    ({ id }) => id === pieceIds.firewall || id === pieceIds.trunk,
+    ({ id }) => id === bridgeComponentIds.firewall || id === bridgeComponentIds.trunk,
   );
   const loaded = rules.filter(({ id, digest }) => pieces.get(id) === digest);
-  for (const { text } of loaded) keptTablesOf(commands).keep(text);
+  for (const { text } of loaded) enforcedNftTablesOf(commands).keep(text);
   // A repair must not turn on forwarding without the rules that guard it.
   if (loaded.length === rules.length)
-    keepForNetwork(commands, directory, spec, expectBridge(spec), JSON.stringify(spec));
+    enforceNetworkExpectations(commands, directory, spec, expectBridge(spec), JSON.stringify(spec));
 }
 
 async function apply(
@@ -196,7 +196,7 @@ async function apply(
   signal: AbortSignal,
 ): Promise<void> {
   if (step.action === 'putPiece' || step.action === 'removePiece') {
-    const kept = keptStateOf(tools.commands);
+    const kept = enforcedHostStateOf(tools.commands);
     // For an unchanged network, the step is a repair, which an audit must see first in order to report it.
     if (kept.has(tools.directory, JSON.stringify(network)))
       await Promise.allSettled([kept.audit([tools.directory], signal)]);
@@ -226,27 +226,27 @@ async function apply(
 async function putPiece(
   { commands, directory, dnsmasq }: BridgeTools,
   network: NetworkSpec,
-  piece: Piece,
+  piece: NetworkComponent,
   signal: AbortSignal,
 ): Promise<void> {
-  if (piece.id.startsWith(tunnelPiece)) return putTunnel(commands, network, piece, signal);
+  if (piece.id.startsWith(tunnelComponentPrefix)) return putTunnel(commands, network, piece, signal);
   switch (piece.id) {
-    case pieceIds.link:
+    case bridgeComponentIds.link:
       // It would not listen on a new interface, and a later observation could not tell.
       if (findLink(await listLinks(commands, signal), network) === undefined) await dnsmasq.stop(signal);
-      await putLink(commands, network, signal);
+      await ensureBridgeLink(commands, network, signal);
       return;
-    case pieceIds.firewall:
-    case pieceIds.trunk:
-      await keptTablesOf(commands).replace(piece.text, signal);
+    case bridgeComponentIds.firewall:
+    case bridgeComponentIds.trunk:
+      await enforcedNftTablesOf(commands).replace(piece.text, signal);
       return;
-    case pieceIds.forwardIpv4:
+    case bridgeComponentIds.forwardIpv4:
       await enableForwarding(commands, 'ipv4', signal);
       return;
-    case pieceIds.forwardIpv6:
+    case bridgeComponentIds.forwardIpv6:
       await enableForwarding(commands, 'ipv6', signal);
       return;
-    case pieceIds.service:
+    case bridgeComponentIds.service:
       await mkdir(directory, { recursive: true, mode: 0o755 });
       if (network.isJoined !== true) await dnsmasq.putNames('');
       await dnsmasq.start(piece, signal);
@@ -260,18 +260,18 @@ async function removePiece(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  if (id.startsWith(tunnelPiece)) return removeTunnel(commands, id, signal);
+  if (id.startsWith(tunnelComponentPrefix)) return removeTunnel(commands, id, signal);
   switch (id) {
-    case pieceIds.trunk:
+    case bridgeComponentIds.trunk:
       await loadRules(commands, dropTable(`bridge ${trunkTable(network.interface)}`), signal);
       return;
-    case pieceIds.link:
+    case bridgeComponentIds.link:
       await commands.run({ program: 'ip', args: ['link', 'delete', 'dev', network.interface] }, signal);
       return;
-    case pieceIds.firewall:
+    case bridgeComponentIds.firewall:
       await loadRules(commands, dropTable(`inet ${firewallTable(network.interface)}`), signal);
       return;
-    case pieceIds.service:
+    case bridgeComponentIds.service:
       await dnsmasq.stop(signal);
   }
 }
@@ -303,7 +303,7 @@ async function putHost(
       ...(host.routes?.filter((route) => !wanted.includes(route)) ?? []),
     ]);
     const addresses = { ...addressesOf(spec, held, onLink), routes };
-    const rules = isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host);
+    const rules = isUnfiltered ? buildUnfilteredPortRules(id, host) : buildPortRules(id, addresses, host);
     return ports.put(spec, id, rules, signal);
   };
   let seat = book.get(id);
@@ -386,10 +386,10 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   for (const id of hostIds) await tools.routing.remove(id, signal);
   await removeLastNics(hostIds, (id) => tools.ports.remove(network, id, signal), tools.clock, signal);
   await tools.policies.remove(network, signal);
-  for (const key of [tools.directory, farRoutesFile(tools.directory)])
-    await keptStateOf(tools.commands).release(key);
+  for (const key of [tools.directory, remoteNicRoutesFile(tools.directory)])
+    await enforcedHostStateOf(tools.commands).release(key);
   // A table that is missing just now must not come back.
-  keptTablesOf(tools.commands).keep(
+  enforcedNftTablesOf(tools.commands).keep(
     dropTable(`inet ${firewallTable(network.interface)}`) +
       dropTable(`bridge ${trunkTable(network.interface)}`),
   );

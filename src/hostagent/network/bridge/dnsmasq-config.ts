@@ -1,5 +1,5 @@
 import ipaddr from 'ipaddr.js';
-import { formatIpv4, lendableRanges } from '../../../base/net/ipv4-ranges.ts';
+import { formatIpv4, allocatableRanges } from '../../../base/net/ipv4-ranges.ts';
 import { canonicalSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec } from '../driver.ts';
 import type { NicAddresses } from './address-book.ts';
@@ -54,7 +54,7 @@ function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
   const gateway = hostOfCidr(address);
   const mask = maskOf(address);
   if (nodeAddress === undefined) {
-    return lendableRanges(ipv4).map(
+    return allocatableRanges(ipv4).map(
       ({ first, last }) => `dhcp-range=${formatIpv4(first)},${formatIpv4(last)},${mask},${dhcpExpirySeconds}`,
     );
   }

@@ -5,7 +5,7 @@ import {
   type ExpectationGroup,
   expectLink,
   expectMtu,
-  expectOfLink,
+  expectLinkProperty,
   expectRoute,
   expectSysctl,
   expectUp,
@@ -16,7 +16,7 @@ import type { Link } from '../list-links.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
 import { expectOwnBridge } from './expect-own-bridge.ts';
 import { describeLink, findLink, linkOf } from './link.ts';
-import { findTunnels, floodHwaddr, renderTunnels, tunnelPiece } from './tunnels.ts';
+import { findTunnels, floodHwaddr, renderTunnels, tunnelComponentPrefix } from './tunnels.ts';
 
 interface FdbEntry {
   readonly mac: string;
@@ -51,7 +51,7 @@ export function expectBridge(network: NetworkSpec): readonly ExpectationGroup[] 
     ],
     ...network.externalInterfaces.map((port) => [
       expectLink(port),
-      { ...expectOfLink(port, 'bridge', ({ master }) => master === name), isRequired: true } as const,
+      { ...expectLinkProperty(port, 'bridge', ({ master }) => master === name), isRequired: true } as const,
       expectUp(port),
     ]),
     ...(ipv4 === undefined ? [] : [expectForwarding('ipv4', name)]),
@@ -70,7 +70,7 @@ function expectLinkLocal({ interface: link, hwaddr }: NetworkSpec): ExpectationG
   const isMet = ({ addr_info: all = [] }: Link): boolean =>
     all.some(({ local }) => local?.startsWith('fe80:'));
   const address = {
-    ...expectOfLink(link, 'link-local address', isMet),
+    ...expectLinkProperty(link, 'link-local address', isMet),
     fix: `ip addr replace ${linkLocalAddress(hwaddr)}/64 dev ${link} nodad`,
   };
   return [address, expectRoute({ subnet: 'fe80::/64', link, protocol: 'kernel', flags: 'metric 256' })].map(
@@ -83,7 +83,7 @@ function expectLinkLocal({ interface: link, hwaddr }: NetworkSpec): ExpectationG
 
 function expectTunnels(network: NetworkSpec, tunnel: TunnelSpec): readonly ExpectationGroup[] {
   return renderTunnels(network).map(({ id, digest }, index) => {
-    const name = id.slice(tunnelPiece.length);
+    const name = id.slice(tunnelComponentPrefix.length);
     const isVxlan = tunnel.protocol === 'vxlan';
     const hasEnds = ({ linkinfo: { info_data: data = {} } = {} }: Link): boolean =>
       isSameSubnet(String(data.local ?? data['local6']), tunnel.local) &&
@@ -95,8 +95,8 @@ function expectTunnels(network: NetworkSpec, tunnel: TunnelSpec): readonly Expec
     const stop = 'down';
     return [
       expectLink(name),
-      { ...expectOfLink(name, 'attachment', isAttached), isRequired: true },
-      expectOfLink(name, 'endpoints', hasEnds, stop),
+      { ...expectLinkProperty(name, 'attachment', isAttached), isRequired: true },
+      expectLinkProperty(name, 'endpoints', hasEnds, stop),
       expectMtu(name, network.mtu),
       ...(isVxlan ? [expectPeers(name, tunnel.remotes, `ip link set dev ${name} ${stop}`)] : []),
     ];

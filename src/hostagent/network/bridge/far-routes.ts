@@ -3,21 +3,21 @@ import { join } from 'node:path';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { expectRoute } from '../../drift/expectation.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { readText } from '../../exec/read-text.ts';
-import type { FarRoute, NetworkRef } from '../driver.ts';
-import { keepForNetwork } from '../keep-for-network.ts';
+import type { RemoteNicRoute, NetworkRef } from '../driver.ts';
+import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { routeProtocols } from '../route-protocols.ts';
 
 // These routes have a lower priority than the route that an instance gets when it arrives on this member.
 const metric = 2_000;
 
 /** Sets the routes to subnets behind remote NICs. A file records them, so that no command runs if there are none. */
-export async function putFarRoutes(
+export async function setRemoteNicRoutes(
   { commands, directory }: { readonly commands: CommandRunner; readonly directory: string },
   network: NetworkRef,
-  routes: readonly FarRoute[],
+  routes: readonly RemoteNicRoute[],
   signal: AbortSignal,
 ): Promise<void> {
   const own = `dev ${network.interface} proto ${routeProtocols.far}`;
@@ -30,21 +30,21 @@ export async function putFarRoutes(
   const wanted = expected
     .map(({ subnet, gateway, flags }) => `route replace ${subnet} via ${gateway} ${own} ${flags}\n`)
     .join('');
-  const path = farRoutesFile(directory);
+  const path = remoteNicRoutesFile(directory);
   const set = (text: string) =>
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal);
   if ((await readText(path)) === wanted) {
     // Unchanged routes are set again, because the kernel drops them together with the link's addresses.
     if (wanted !== '') await set(wanted);
   } else {
-    await keptStateOf(commands).release(path);
+    await enforcedHostStateOf(commands).release(path);
     await replaceFile(path, 'changing\n');
     await set(['0.0.0.0/0', '::/0'].map((all) => `route flush root ${all} ${own}\n`).join('') + wanted);
     await (wanted === '' ? rm(path) : replaceFile(path, wanted));
   }
-  if (wanted !== '') keepForNetwork(commands, path, network, [expected.map(expectRoute)]);
+  if (wanted !== '') enforceNetworkExpectations(commands, path, network, [expected.map(expectRoute)]);
 }
 
-export function farRoutesFile(directory: string): string {
+export function remoteNicRoutesFile(directory: string): string {
   return join(directory, 'far-routes');
 }

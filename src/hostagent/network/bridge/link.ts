@@ -64,7 +64,7 @@ export function findLink(
 const maxMtu = 65_535;
 
 /** Creates the bridge, or repairs it. */
-export async function putLink(
+export async function ensureBridgeLink(
   commands: CommandRunner,
   network: NetworkSpec,
   signal: AbortSignal,

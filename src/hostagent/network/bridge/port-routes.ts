@@ -4,13 +4,13 @@ import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { oneAtATime } from '../../../base/keyed-mutex.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { expectRoute } from '../../drift/expectation.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { NetworkSpec } from '../driver.ts';
-import { keepForNetwork } from '../keep-for-network.ts';
+import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/net/subnets.ts';
 import type { NicAddresses } from './address-book.ts';
@@ -84,7 +84,7 @@ export class PortRoutes {
       else gateways.set(subnet, gateway);
     }
     const routes = [...gateways.keys()];
-    await keptStateOf(this.#commands).suspend(id + suffix);
+    await enforcedHostStateOf(this.#commands).suspend(id + suffix);
     await this.#hold(id, routes, signal);
     for (const [subnet, gateway] of gateways)
       await this.#ip(
@@ -94,7 +94,7 @@ export class PortRoutes {
     const expected = [...gateways].map(([subnet, [, gateway]]) =>
       expectRoute({ subnet, gateway, protocol, link: network.interface }),
     );
-    if (routes.length > 0) keepForNetwork(this.#commands, id + suffix, network, [expected]);
+    if (routes.length > 0) enforceNetworkExpectations(this.#commands, id + suffix, network, [expected]);
     return { routes, refusal };
   }
 
@@ -102,7 +102,7 @@ export class PortRoutes {
   async #hold(id: string, subnets: readonly string[], signal: AbortSignal): Promise<void> {
     const held = await this.#read(id + suffix);
     if (held.join() === subnets.join()) return;
-    await keptStateOf(this.#commands).release(id + suffix);
+    await enforcedHostStateOf(this.#commands).release(id + suffix);
     for (const stale of held.filter((subnet) => !subnets.includes(subnet))) {
       const family = stale.includes(':') ? '-6' : '-4';
       await this.#ip([family, 'route', 'flush', 'table', 'all', 'exact', stale, 'proto', protocol], signal);

@@ -1,12 +1,12 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { NetworkRef, NetworkSpec, Piece, TunnelSpec } from '../driver.ts';
+import type { NetworkRef, NetworkSpec, NetworkComponent, TunnelSpec } from '../driver.ts';
 import type { Link } from '../list-links.ts';
-import { tunnelMark } from '../names.ts';
+import { tunnelAliasPrefix } from '../names.ts';
 
 /** The ID prefix of tunnel pieces. The interface name follows it. */
-export const tunnelPiece = 'tunnel/';
+export const tunnelComponentPrefix = 'tunnel/';
 
 const groFlushNs = 100_000;
 /** The forwarding entries for this address name the peers that get broadcasts. */
@@ -21,11 +21,11 @@ export function tunnelPrefix(network: Pick<NetworkRef, 'interface'>): string {
  * Each piece's text is the `ip` batch that creates the tunnel, an empty line, and the `bridge` batch. VXLAN uses
  * one interface, which floods unknown destinations to all members. GRE uses one interface per other member.
  */
-export function renderTunnels(network: NetworkSpec): readonly Piece[] {
+export function renderTunnels(network: NetworkSpec): readonly NetworkComponent[] {
   const { tunnel } = network;
   if (tunnel === undefined) return [];
   const { id, local, port, remotes } = tunnel;
-  const build = (ending: string, kind: string, floods: readonly string[]): Piece => {
+  const build = (ending: string, kind: string, floods: readonly string[]): NetworkComponent => {
     const name = tunnelPrefix(network) + ending;
     const text = [
       `link add dev ${name} mtu ${network.mtu} type ${kind}`,
@@ -34,7 +34,7 @@ export function renderTunnels(network: NetworkSpec): readonly Piece[] {
       '',
       ...floods.map((remote) => `fdb append ${floodHwaddr} dev ${name} dst ${remote}`),
     ].join('\n');
-    return { id: tunnelPiece + name, text, digest: sha256Hex(text).slice(0, 16) };
+    return { id: tunnelComponentPrefix + name, text, digest: sha256Hex(text).slice(0, 16) };
   };
   if (tunnel.protocol === 'vxlan')
     return [build('vxlan', `vxlan id ${id} local ${local} dstport ${port}`, remotes)];
@@ -52,8 +52,8 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
   const own = links.filter(({ ifname }) => ifname.startsWith(tunnelPrefix(network)));
   return new Map(
     own.map(({ ifname, ifalias = '', master, flags }) => [
-      tunnelPiece + ifname,
-      master === network.interface && flags.includes('UP') ? ifalias.slice(tunnelMark.length) : 'loose',
+      tunnelComponentPrefix + ifname,
+      master === network.interface && flags.includes('UP') ? ifalias.slice(tunnelAliasPrefix.length) : 'loose',
     ]),
   );
 }
@@ -62,10 +62,10 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
 export async function putTunnel(
   commands: CommandRunner,
   { tunnel }: NetworkSpec,
-  piece: Piece,
+  piece: NetworkComponent,
   signal: AbortSignal,
 ): Promise<void> {
-  const name = piece.id.slice(tunnelPiece.length);
+  const name = piece.id.slice(tunnelComponentPrefix.length);
   const [links = '', floods = ''] = `${piece.text}\n`.split('\n\n');
   const runBatch = (program: string, lines: string) =>
     commands.run({ program, args: ['-batch', '-'], input: { kind: 'text', text: `${lines}\n` } }, signal);
@@ -75,7 +75,7 @@ export async function putTunnel(
   if (tunnel?.outerRemotes !== undefined) await delayReceiveFlush(commands, name, signal);
   await runBatch(
     'ip',
-    `link set dev ${name} up\nlink set dev ${name} alias ${tunnelMark}${piece.digest}`,
+    `link set dev ${name} up\nlink set dev ${name} alias ${tunnelAliasPrefix}${piece.digest}`,
   ).catch(explain);
 }
 
@@ -90,7 +90,7 @@ async function delayReceiveFlush(commands: CommandRunner, name: string, signal: 
 }
 
 export async function removeTunnel(commands: CommandRunner, id: string, signal: AbortSignal): Promise<void> {
-  const args = ['link', 'delete', 'dev', id.slice(tunnelPiece.length)];
+  const args = ['link', 'delete', 'dev', id.slice(tunnelComponentPrefix.length)];
   await commands.run({ program: 'ip', args }, signal).catch((error: unknown) => {
     if (!isHostError(error, 'CommandFailed') || !error.message.includes('Cannot find device')) throw error;
   });

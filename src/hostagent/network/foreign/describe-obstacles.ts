@@ -1,7 +1,7 @@
 import { clusterSettings } from '../../../api/defaults.ts';
 import type { NetworkSpec, SubnetSpec } from '../driver.ts';
 import { wireGuardPrefix } from '../names.ts';
-import { findDropping, type Packet, type Table, elsewhere } from './ruleset.ts';
+import { findDroppingChain, type Packet, type Table, egressInterfacePlaceholder } from './ruleset.ts';
 
 type Family = Table['families'][number];
 type Subject = Pick<NetworkSpec, 'interface' | 'tunnel'> & {
@@ -16,10 +16,10 @@ export function describeObstacles(tables: readonly Table[], network: Subject): s
   const said = tables.flatMap((table) => {
     const dropped = table.families
       .flatMap((family) => listNeeds(network, family))
-      .filter(([, packet]) => findDropping(table, packet) !== undefined);
+      .filter(([, packet]) => findDroppingChain(table, packet) !== undefined);
     if (dropped.length === 0) return [];
     const needs = [...new Set(dropped.map(([need]) => need))].join(', ');
-    const hooks = new Map(dropped.map(([, packet]) => [packet.hook, findDropping(table, packet) ?? '']));
+    const hooks = new Map(dropped.map(([, packet]) => [packet.hook, findDroppingChain(table, packet) ?? '']));
     const { owner, remedy } = advise(table, hooks, network.interface);
     return [`${owner} drops ${needs} of its instances; ${remedy}`];
   });
@@ -37,16 +37,16 @@ function describeClosedPorts(table: Table, { interface: bridge, tunnel }: Subjec
     wireGuardPort = clusterSettings(undefined).wireGuardPort,
   } = tunnel;
   const ports = [
-    ...(outerRemotes === undefined ? [] : [{ peers: outerRemotes, port: wireGuardPort, from: elsewhere }]),
+    ...(outerRemotes === undefined ? [] : [{ peers: outerRemotes, port: wireGuardPort, from: egressInterfacePlaceholder }]),
     ...(protocol === 'vxlan'
-      ? [{ peers: remotes, port, from: outerRemotes === undefined ? elsewhere : wireGuardPrefix }]
+      ? [{ peers: remotes, port, from: outerRemotes === undefined ? egressInterfacePlaceholder : wireGuardPrefix }]
       : []),
   ];
   const closed = ports
     .filter(({ peers }) =>
       peers.some((peer) => table.families.includes(peer.includes(':') ? 'ipv6' : 'ipv4')),
     )
-    .filter((one) => findDropping(table, { ...one, hook: 'input', isFromMember: true }) !== undefined);
+    .filter((one) => findDroppingChain(table, { ...one, hook: 'input', isFromMember: true }) !== undefined);
   if (closed.length === 0) return [];
   const { owner } = advise(table, new Map([['input', '']]), bridge);
   return [

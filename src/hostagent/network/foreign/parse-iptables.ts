@@ -1,6 +1,6 @@
 import {
-  elsewhere,
-  keepIfCertain,
+  egressInterfacePlaceholder,
+  skipUncertainRule,
   matchesName,
   type Chain,
   type Packet,
@@ -35,7 +35,7 @@ function evaluate(words: readonly string[], packet: Packet): Verdict | undefined
     if (isNegated) at += 1;
     const [option = '', value = ''] = words.slice(at, at + 2);
     if (option === '-j' || option === '-g')
-      return keepIfCertain(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
+      return skipUncertainRule(isSure, verdicts.get(value) ?? { chain: value, isGoto: option === '-g' });
     if (option === '-s' && packet.isFromMember === true && words.includes('ACCEPT')) continue;
     const isMatch = matches(option, value, packet);
     if (isMatch === isNegated) return undefined;
@@ -46,7 +46,7 @@ function evaluate(words: readonly string[], packet: Packet): Verdict | undefined
 
 function matches(option: string, value: string, { from, port }: Packet): boolean | undefined {
   if (option === '-m' || option === '--comment') return true;
-  if (option === '-i' || option === '-o') return matchesName(value, option === '-i' ? from : elsewhere);
+  if (option === '-i' || option === '-o') return matchesName(value, option === '-i' ? from : egressInterfacePlaceholder);
   if (option === '--ctstate' || option === '--state') return value.split(',').includes('NEW');
   if (port === undefined) return undefined;
   if (option === '-p') return value === 'udp';

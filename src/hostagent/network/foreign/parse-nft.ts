@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import {
-  elsewhere,
-  keepIfCertain,
+  egressInterfacePlaceholder,
+  skipUncertainRule,
   matchesName,
   type Chain,
   type Packet,
@@ -68,7 +68,7 @@ function evaluate(statements: readonly Json[], packet: Packet): Verdict | undefi
     if (isMatch === false) return undefined;
     isSure &&= isMatch === true;
     const verdict = verdictOf(statement);
-    if (verdict !== undefined) return keepIfCertain(isSure, verdict);
+    if (verdict !== undefined) return skipUncertainRule(isSure, verdict);
   }
   return undefined;
 }
@@ -93,7 +93,7 @@ function valueOf(expression: unknown, { from, port }: Packet): number | string |
   if (!isJsonObject(expression)) return undefined;
   const { meta, ct, payload } = expression;
   const key = isJsonObject(meta) ? meta['key'] : undefined;
-  if (/^[io]if(name)?$/.test(String(key))) return String(key).startsWith('i') ? from : elsewhere;
+  if (/^[io]if(name)?$/.test(String(key))) return String(key).startsWith('i') ? from : egressInterfacePlaceholder;
   if (key === 'l4proto') return port === undefined ? undefined : 'udp';
   if (isJsonObject(ct)) return ct['key'] === 'state' ? 'new' : undefined;
   const isPort =

@@ -30,12 +30,12 @@ export interface Table {
 }
 
 /** A placeholder for the outgoing interface, whatever its name is on this host. */
-export const elsewhere = ' ';
+export const egressInterfacePlaceholder = ' ';
 
 /**
  * Returns the base chain that drops the packet. An accept in one chain does not bind another, so Muster's rules cannot help.
  */
-export function findDropping({ chains }: Table, packet: Packet): string | undefined {
+export function findDroppingChain({ chains }: Table, packet: Packet): string | undefined {
   // Each chain is evaluated once, because the packet does not change, and jumps can branch without limit.
   const known = new Map<string, 'accept' | 'drop' | undefined>();
   function walk(name: string): 'accept' | 'drop' | undefined {
@@ -59,7 +59,7 @@ export function findDropping({ chains }: Table, packet: Packet): string | undefi
  * Skips a rule that may or may not match, unless its verdict is `return`. Such a rule is assumed to exempt the packet from a
  * chain that drops unusual packets.
  */
-export function keepIfCertain(isSure: boolean, verdict: Verdict): Verdict | undefined {
+export function skipUncertainRule(isSure: boolean, verdict: Verdict): Verdict | undefined {
   return isSure || verdict === 'return' ? verdict : undefined;
 }
 

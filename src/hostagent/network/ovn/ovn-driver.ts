@@ -7,14 +7,14 @@ import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { listTables } from '../../ovn/host-network.ts';
-import { formatMarks, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
+import { formatExternalIds, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
 import { createPortGuard } from '../port-guard.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
 import { loadRules } from '../nft-table.ts';
 import { listLinks } from '../list-links.ts';
-import { buildSplice, buildSpliceScript, receivingChain, switchEndOf } from './port-splice.ts';
+import { buildSplice, buildSpliceScript, receivingChain, ovsPortNameOf } from './port-splice.ts';
 
 export interface OvnDriverDeps {
   readonly ovn: OvnHost;
@@ -104,7 +104,7 @@ class OvnPorts {
     const note = join(this.directoryOf(network), id);
     const isNoted = await isAccessible(note);
     if (!isNoted) await replaceFile(note, '');
-    const end = switchEndOf(id, await this.#openSwitch(signal));
+    const end = ovsPortNameOf(id, await this.#openSwitch(signal));
     const rules = buildSplice(host, end);
     await this.#guard.put(network, id, rules, signal);
     await putPortScript(this.#deps.portsDirectory, id, buildSpliceScript(id, end));
@@ -146,7 +146,7 @@ class OvnPorts {
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
     const { ovn, portsDirectory } = this.#deps;
     const vswitch = (await isAccessible(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
-    const end = vswitch === undefined ? id : switchEndOf(id, vswitch);
+    const end = vswitch === undefined ? id : ovsPortNameOf(id, vswitch);
     const found = await vswitch?.change(
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
       signal,
@@ -168,7 +168,7 @@ class OvnPorts {
   /** The switch attaches an interface with this name whenever one appears. */
   async #add(id: string, { end, logicalPort, mtu }: AddedPort, signal: AbortSignal): Promise<void> {
     const own = end === id ? [] : ['type=internal', `mtu_request=${mtu}`];
-    const settings = [...own, ...formatMarks({ 'iface-id': logicalPort })];
+    const settings = [...own, ...formatExternalIds({ 'iface-id': logicalPort })];
     const commands = [
       ['--may-exist', 'add-port', integrationBridge, end],
       ['set', 'Interface', end, ...settings],

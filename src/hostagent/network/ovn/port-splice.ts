@@ -1,7 +1,7 @@
-import { buildChain, buildTable, silenceLines, type Table } from '../../ovn/host-network.ts';
+import { buildChain, buildTable, hostIsolationLines, type Table } from '../../ovn/host-network.ts';
 import type { Switch } from '../../ovn/open-switch.ts';
 import type { NetworkHost } from '../driver.ts';
-import { limitLines, portTable } from '../port-rules.ts';
+import { buildRateLimitRules, portTable } from '../port-rules.ts';
 
 const families = ['ip', 'ip6'];
 
@@ -25,7 +25,7 @@ const guardLines = {
 /**
  * Returns the NIC's port on the switch. With the userspace datapath, that is an internal interface of the switch (ADR 136).
  */
-export function switchEndOf(id: string, { datapathType }: Pick<Switch, 'datapathType'>): string {
+export function ovsPortNameOf(id: string, { datapathType }: Pick<Switch, 'datapathType'>): string {
   return datapathType === 'system' ? id : `mo${id.slice(2)}`;
 }
 
@@ -42,8 +42,8 @@ export function buildSplice(
 ): Table {
   const closed = isBarred === true ? ['drop'] : [];
   const guard = isUnfiltered ? { sets: [], sent: [], received: [] } : guardLines;
-  const sent = [...closed, ...limitLines(egressRate), ...guard.sent];
-  const received = [...closed, ...guard.received, ...limitLines(ingressRate)];
+  const sent = [...closed, ...buildRateLimitRules(egressRate), ...guard.sent];
+  const received = [...closed, ...guard.received, ...buildRateLimitRules(ingressRate)];
   const chains =
     end === id
       ? [buildChain('input', 'ingress', id, sent), buildChain(receivingChain, 'egress', id, received)]
@@ -56,7 +56,7 @@ export function buildSplice(
 
 export function buildSpliceScript(id: string, end: string): readonly string[] {
   return [...new Set([end, id])].flatMap((name) => [
-    ...silenceLines(name),
+    ...hostIsolationLines(name),
     `ip link set dev ${name} arp off up`,
   ]);
 }

@@ -1,6 +1,6 @@
 import type { InstanceDeviceNic } from '../../../api/generated/instance.ts';
 import type { Network } from '../../../api/generated/network.ts';
-import { namesInstance, type Grantee, isGrantFor } from '../../../api/instance/host-access.ts';
+import { entriesMatchInstance, type Grantee, isGrantFor } from '../../../api/instance/host-access.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { admitsNamespace } from '../../../api/network/network.ts';
 import { isParentType, type ParentType } from '../../../api/network/parent-network.ts';
@@ -41,7 +41,7 @@ export function describeNic(desired: DesiredNic, network: Network): ParentNic | 
   const { type, unfilteredInstances = [] } = spec;
   if (!isParentType(type)) return undefined;
   const { instance, device, nic } = desired;
-  const isUnfiltered = namesInstance(unfilteredInstances, instance);
+  const isUnfiltered = entriesMatchInstance(unfilteredInstances, instance);
   return {
     name: nic.name ?? device,
     isDirect: isDirect(desired, type, isUnfiltered),
@@ -59,7 +59,7 @@ export function describeNic(desired: DesiredNic, network: Network): ParentNic | 
 }
 
 /** Returns the parent-related fields of a NIC in the instance's definition. Empty for a NIC on another type of network. */
-export function wireToParent(
+export function buildNicParentFields(
   { nic, ipv4Address, ipv6Address }: NetworkHost,
   parent: string | undefined,
 ): Pick<NicSpec, 'isDirect' | 'mtu' | 'wiring'> {

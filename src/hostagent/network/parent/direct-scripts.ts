@@ -1,4 +1,4 @@
-import { begin, requireParent, stack, type Lines, type Wiring } from './script-parts.ts';
+import { buildScriptPrologue, requireParent, buildLowerInterfaceLines, type Lines, type NicScriptContext } from './script-parts.ts';
 
 /** Sets `$found` to the interface's current name in the container, whose root may have renamed it. */
 const findInside: Lines = [
@@ -6,7 +6,7 @@ const findInside: Lines = [
 ];
 
 /** Configures the interface, which must be in the container under the name `$id`. */
-function finish({ nic: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
+function finish({ nic: { mtu, queueLength } }: NicScriptContext, hwaddr?: string): Lines {
   const settings = [
     ...(hwaddr === undefined ? [] : [`address ${hwaddr}`]),
     ...(mtu === undefined ? [] : [`mtu ${mtu}`]),
@@ -20,13 +20,13 @@ function finish({ nic: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
 }
 
 /** Wires an interface that is created for the container, and deleted when it stops. */
-export function wireStacked(wiring: Wiring, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
-  const lower = stack(kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring);
+export function wireStacked(wiring: NicScriptContext, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
+  const lower = buildLowerInterfaceLines(kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring);
   const mode = { ipvlan: 'mode l2 bridge', macvlan: 'mode bridge', vlan: `id ${wiring.nic.vlan ?? 0}` }[kind];
   const undo = [...findInside, '[ -z "$found" ] || nsenter "--net=$net" ip link delete dev "$found"'];
   const hint = kind === 'vlan' ? 'another may have this VLAN, or ' : '';
   return [
-    ...begin(wiring, [...undo, ...lower.undo], ['index']),
+    ...buildScriptPrologue(wiring, [...undo, ...lower.undo], ['index']),
     ...requireParent,
     'note',
     ...lower.up,
@@ -39,7 +39,7 @@ export function wireStacked(wiring: Wiring, kind: 'ipvlan' | 'macvlan' | 'vlan')
  * Moves the parent itself into the container, which can change its name and all its settings. If it is not taken
  * out in time, the kernel returns it under an arbitrary name, so the hardware is recognized by its path in /sys.
  */
-export function wirePhysical(wiring: Wiring): Lines {
+export function wirePhysical(wiring: NicScriptContext): Lines {
   const undo = [
     ...findInside,
     '[ -z "$found" ] || nsenter "--net=$net" sh -ec \'ip link set dev "$0" down; ip link set dev "$0" name "$1"; ip link set dev "$1" netns "$2"\' "$found" "$id" "$$"',
@@ -59,7 +59,7 @@ export function wirePhysical(wiring: Wiring): Lines {
     'fi',
   ];
   return [
-    ...begin(wiring, undo, ['index', 'device', 'port', 'address', 'mtu', 'queue', 'state']),
+    ...buildScriptPrologue(wiring, undo, ['index', 'device', 'port', 'address', 'mtu', 'queue', 'state']),
     'ip link show dev "$parent" >/dev/null 2>&1 || refuse "$parent is not on this member: another instance may have it"',
     ...requireParent,
     '[ -z "$(ip -o link show dev "$parent" type bridge)" ] || refuse "$parent is a bridge; take a network of the type host-bridge"',

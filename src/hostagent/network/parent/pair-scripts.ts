@@ -1,6 +1,6 @@
 import { bridgeGroup } from '../nft-table.ts';
 import { routeProtocols } from '../route-protocols.ts';
-import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
+import { buildScriptPrologue, inheritMtu, requireParent, buildHostIsolationLines, buildLowerInterfaceLines, type Lines, type NicScriptContext } from './script-parts.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 
 const protocol = routeProtocols.routedNic;
@@ -14,11 +14,11 @@ const raiseHostEnd: Lines = [
 ];
 
 /** A bridge adopts the lowest MAC address and MTU of its ports, so this port is set up to change neither. */
-export function wireToBridge(wiring: Wiring): Lines {
+export function wireToBridge(wiring: NicScriptContext): Lines {
   const { vlan, taggedVlans = [], isIsolated } = wiring.nic;
   const hasVlans = vlan !== undefined || taggedVlans.length > 0;
   return [
-    ...begin(wiring, []),
+    ...buildScriptPrologue(wiring, []),
     ...requireParent,
     ...(hasVlans
       ? [
@@ -27,7 +27,7 @@ export function wireToBridge(wiring: Wiring): Lines {
       : []),
     ...inheritMtu(wiring),
     `ip link set dev "$id" down address fe:ff:${wiring.host.hwaddr.slice(6)} mtu "$mtu"`,
-    ...silence('$id'),
+    ...buildHostIsolationLines('$id'),
     'ip link set dev "$id" master "$parent"',
     ...(isIsolated === true ? ['ip link set dev "$id" type bridge_slave isolated on'] : []),
     ...(vlan === undefined ? [] : ['bridge vlan delete dev "$id" vid 1-4094 2>/dev/null || true']),
@@ -38,25 +38,25 @@ export function wireToBridge(wiring: Wiring): Lines {
 }
 
 /** Returns the names of the macvlan of a NIC with a host-side interface, and of the table that joins the two. */
-export function relayOf(id: string): { readonly link: string; readonly table: string } {
+export function macvlanRelayNamesOf(id: string): { readonly link: string; readonly table: string } {
   const link = `mm${id.slice(2)}`;
   return { link, table: `muster.${link}` };
 }
 
 export function buildRelayTable(id: string): string {
-  const { link, table } = relayOf(id);
+  const { link, table } = macvlanRelayNamesOf(id);
   const pass = (chain: string, from: string, to: string): string =>
     `chain ${chain} { type filter hook ingress device "${from}" priority 1000; policy drop; fwd to "${to}"; };`;
   return `table netdev ${table} { ${pass('sent', id, link)} ${pass('received', link, id)} }`;
 }
 
 /** The macvlan stays on the host, where the instance cannot change it, and receives only frames that pass the port's rules. */
-export function wireToMacvlan(wiring: Wiring): Lines {
+export function wireToMacvlan(wiring: NicScriptContext): Lines {
   const { id, hwaddr } = wiring.host;
-  const { link, table } = relayOf(id);
-  const lower = stack(wiring);
+  const { link, table } = macvlanRelayNamesOf(id);
+  const lower = buildLowerInterfaceLines(wiring);
   return [
-    ...begin(wiring, [
+    ...buildScriptPrologue(wiring, [
       // The interface goes first, because its table is restored for as long as it exists.
       `ip link delete dev ${link} 2>/dev/null || true`,
       `nft 'table netdev ${table}; delete table netdev ${table}'`,
@@ -67,9 +67,9 @@ export function wireToMacvlan(wiring: Wiring): Lines {
     ...lower.up,
     ...inheritMtu(wiring),
     `ip link add link "$lower" name ${link} address ${hwaddr} type macvlan mode bridge`,
-    ...silence(link),
+    ...buildHostIsolationLines(link),
     ...(wiring.nic.mtu === undefined ? ['ip link set dev "$id" mtu "$mtu"'] : []),
-    ...silence('$id'),
+    ...buildHostIsolationLines('$id'),
     `nft '${buildRelayTable(id)}'`,
     `ip link set dev ${link} allmulticast on up || refuse "another interface on $parent has the address ${hwaddr}"`,
     'ip link set dev "$id" up',
@@ -77,12 +77,12 @@ export function wireToMacvlan(wiring: Wiring): Lines {
 }
 
 /** The member is the NIC's gateway, and proxies ARP and NDP for it on the parent. The routes disappear with the interface. */
-export function wireRouted(wiring: Wiring): Lines {
+export function wireRouted(wiring: NicScriptContext): Lines {
   const { host, parent } = wiring;
   const own = [host.ipv4Address, host.ipv6Address].filter((address) => address !== undefined);
   const proxied = parent === '' ? [] : own;
   return [
-    ...begin(
+    ...buildScriptPrologue(
       wiring,
       proxied.map((address) => `ip neigh delete proxy ${address} dev "$parent" 2>/dev/null || true`),
     ),
@@ -104,9 +104,9 @@ export function wireRouted(wiring: Wiring): Lines {
 }
 
 /** Neither end gets an address. The member only routes the NIC's subnets to the link. */
-export function wirePointToPoint(wiring: Wiring): Lines {
+export function wirePointToPoint(wiring: NicScriptContext): Lines {
   return [
-    ...begin(wiring, []),
+    ...buildScriptPrologue(wiring, []),
     flushRoutes,
     'note',
     ...raiseHostEnd,

@@ -4,21 +4,21 @@ import { parentTypes, type ParentType } from '../../../api/network/parent-networ
 import type { Clock } from '../../../base/clock.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { expectLink } from '../../drift/expectation.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import {
-  hostPiece,
+  hostWideComponentPrefix,
   type NetworkDriver,
   type NetworkHost,
   type NetworkObservation,
   type NetworkRef,
   type NetworkSpec,
-  type Piece,
+  type NetworkComponent,
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
-import { keepForNetwork } from '../keep-for-network.ts';
+import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { listLinks } from '../list-links.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { ParentNics } from './parent-nics.ts';
@@ -34,7 +34,7 @@ export interface ParentDriverDeps {
 const pieceIds = {
   owner: 'owner',
   /** The prefix of the ID under which a parent interface is observed. The parent's name follows the prefix. */
-  parent: `${hostPiece}parent/`,
+  parent: `${hostWideComponentPrefix}parent/`,
 } as const;
 const isThere = 'there';
 const isBridge = 'bridge';
@@ -82,7 +82,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
     return { ...(ownerUid === '' ? {} : { ownerUid }), pieces, hostIds: await nics.list(network) };
   }
 
-  async function putPiece(network: NetworkSpec, { id }: Piece): Promise<void> {
+  async function putPiece(network: NetworkSpec, { id }: NetworkComponent): Promise<void> {
     if (id === pieceIds.owner) {
       await mkdir(directoryOf(network), { recursive: true, mode: 0o700 });
       await replaceFile(ownerOf(network), network.uid, 0o600);
@@ -102,7 +102,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
     keep(spec) {
       // A physical parent leaves the host for its container.
       const parents = spec.parent === undefined || type === 'physical' ? [] : [expectLink(spec.parent)];
-      keepForNetwork(commands, directoryOf(spec), spec, [parents]);
+      enforceNetworkExpectations(commands, directoryOf(spec), spec, [parents]);
     },
 
     async apply(network, step, signal) {
@@ -128,15 +128,15 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
             clock,
             signal,
           );
-          await keptStateOf(commands).release(directoryOf(network));
+          await enforcedHostStateOf(commands).release(directoryOf(network));
           await rm(directoryOf(network), { recursive: true, force: true });
       }
     },
   };
 }
 
-function render(type: ParentType, { uid, parent }: NetworkSpec): readonly Piece[] {
-  const piece = (id: string, digest: string): Piece => ({ id, digest, text: '' });
+function render(type: ParentType, { uid, parent }: NetworkSpec): readonly NetworkComponent[] {
+  const piece = (id: string, digest: string): NetworkComponent => ({ id, digest, text: '' });
   return [
     piece(pieceIds.owner, uid),
     ...(parent === undefined

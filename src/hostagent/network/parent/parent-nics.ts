@@ -2,37 +2,37 @@ import { mkdir, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ParentType } from '../../../api/network/parent-network.ts';
 import { quoteForShell } from '../../../base/quote-for-shell.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
-import { keptTablesOf } from '../../drift/kept-tables.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
+import { enforcedNftTablesOf } from '../../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
-import { isOwnedByOtherNetwork, markOf } from '../network-mark.ts';
+import { isOwnedByOtherNetwork, networkOwnerCommentOf } from '../network-mark.ts';
 import { dropTable } from '../nft-table.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
-import { buildBlockedPort, buildOpenPort, buildPortRules } from '../port-rules.ts';
+import { buildBlockedPort, buildUnfilteredPortRules, buildPortRules } from '../port-rules.ts';
 import {
   portScriptCommand,
   portScriptOf,
   portUndoCommand,
-  portUndoOf,
+  portUndoScriptPathOf,
   putPortScript,
   removePortScript,
 } from '../port-script.ts';
 import { listLinks } from '../list-links.ts';
 import { wirePhysical, wireStacked } from './direct-scripts.ts';
 import {
-  relayOf,
+  macvlanRelayNamesOf,
   wireRouted,
   wireToBridge,
   wireToMacvlan,
   wirePointToPoint,
   buildRelayTable,
 } from './pair-scripts.ts';
-import { ifEnded, type Lines, type Wiring } from './script-parts.ts';
+import { onlyIfExitedArg, type Lines, type NicScriptContext } from './script-parts.ts';
 
 interface Deps {
   readonly commands: CommandRunner;
@@ -73,11 +73,11 @@ export class ParentNics {
     await writeFile(join(this.#directoryOf(network), id), '');
     await this.#guard.put(network, id, buildRules(this.#type, host), signal);
     if (this.#type === 'macvlan' && !nic.isDirect)
-      keptTablesOf(this.#deps.commands).keep(`${dropRelayTable(id)}${buildRelayTable(id)}\n`);
-    const wiring = { host, nic, parent: network.parent ?? '', undoPath: portUndoOf(portsDirectory, id) };
+      enforcedNftTablesOf(this.#deps.commands).keep(`${dropRelayTable(id)}${buildRelayTable(id)}\n`);
+    const wiring = { host, nic, parent: network.parent ?? '', undoPath: portUndoScriptPathOf(portsDirectory, id) };
     const refusal =
       nic.refusal === undefined ? undefined : [`echo ${quoteForShell(nic.refusal)} >&2`, 'exit 1'];
-    await putPortScript(portsDirectory, id, [markOf(network), ...(refusal ?? wire(this.#type, wiring))]);
+    await putPortScript(portsDirectory, id, [networkOwnerCommentOf(network), ...(refusal ?? wire(this.#type, wiring))]);
   }
 
   /** Reclaims what exited instances still hold, and restores what the host has lost for strays. Other NICs are kept by `expectNic`. */
@@ -94,9 +94,9 @@ export class ParentNics {
         : '';
     const proxies: string[] = [];
     for (const { id, undo } of plugged) {
-      const { link, table } = relayOf(id);
+      const { link, table } = macvlanRelayNamesOf(id);
       if (!(await isInUse(undo, links.has(id)))) await this.#undo(id, signal);
-      else if (links.get(id)?.flags.includes('UP') !== true || keptStateOf(commands).watches(id)) continue;
+      else if (links.get(id)?.flags.includes('UP') !== true || enforcedHostStateOf(commands).watches(id)) continue;
       else if (this.#type === 'routed') proxies.push(...listProxies(undo));
       else if (this.#type === 'macvlan' && !(links.has(link) && tables.includes(table)))
         await commands.run(portScriptCommand(portsDirectory, id), signal).catch(ignoreFailure);
@@ -123,9 +123,9 @@ export class ParentNics {
     const hasHostEnd = (await listLinks(commands, signal)).has(id);
     if (await isInUse(undo, hasHostEnd)) return false;
     if (!(await this.#undo(id, signal)) || !(await this.#guard.remove(network, id, signal))) return false;
-    keptTablesOf(commands).keep(dropRelayTable(id));
+    enforcedNftTablesOf(commands).keep(dropRelayTable(id));
     await removePortScript(portsDirectory, id);
-    await rm(`${portUndoOf(portsDirectory, id)}~`, { force: true });
+    await rm(`${portUndoScriptPathOf(portsDirectory, id)}~`, { force: true });
     return true;
   }
 
@@ -133,12 +133,12 @@ export class ParentNics {
   async #undo(id: string, signal: AbortSignal): Promise<boolean> {
     const { commands, portsDirectory } = this.#deps;
     const { program, args } = portUndoCommand(portsDirectory, id);
-    await commands.run({ program, args: [...args, '', ifEnded] }, signal).catch(ignoreFailure);
+    await commands.run({ program, args: [...args, '', onlyIfExitedArg] }, signal).catch(ignoreFailure);
     return (await this.#readUndo(id)) === '';
   }
 
   #readUndo(id: string): Promise<string> {
-    return readText(portUndoOf(this.#deps.portsDirectory, id));
+    return readText(portUndoScriptPathOf(this.#deps.portsDirectory, id));
   }
 
   #directoryOf({ name }: NetworkRef): string {
@@ -147,10 +147,10 @@ export class ParentNics {
 }
 
 function dropRelayTable(id: string): string {
-  return dropTable(`netdev ${relayOf(id).table}`);
+  return dropTable(`netdev ${macvlanRelayNamesOf(id).table}`);
 }
 
-function wire(type: ParentType, wiring: Wiring): Lines {
+function wire(type: ParentType, wiring: NicScriptContext): Lines {
   switch (type) {
     case 'host-bridge':
       return wireToBridge(wiring);
@@ -172,7 +172,7 @@ function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   const { id, hwaddr, ipv4Address, ipv6Address, routes = [], nic } = host;
   const link = { hwaddr, linkLocal: linkLocalAddress(hwaddr) };
   if (nic?.refusal !== undefined) return buildBlockedPort(id);
-  if (host.isUnfiltered) return buildOpenPort(id, host);
+  if (host.isUnfiltered) return buildUnfilteredPortRules(id, host);
   const own = (address: string | undefined) =>
     address === undefined ? (type === 'routed' || type === 'p2p' ? [] : 'any') : [address];
   // A p2p NIC has no IPv4 address to be a gateway, so it answers ARP for its subnets.

@@ -6,24 +6,24 @@ import type { NetworkHost, ParentNic } from '../driver.ts';
 export type Lines = readonly string[];
 
 /** One NIC on one member. */
-export interface Wiring {
+export interface NicScriptContext {
   readonly host: NetworkHost;
   readonly nic: ParentNic;
   /** The parent interface. Empty on a routed network without one. */
   readonly parent: string;
-  /** The path of the NIC's undo script: see `portUndoOf`. */
+  /** The path of the NIC's undo script: see `portUndoScriptPathOf`. */
   readonly undoPath: string;
 }
 
 /** An undo script's second argument: undo only if the instance has exited, as it may have restarted since the last check. */
-export const ifEnded = 'if-ended';
+export const onlyIfExitedArg = 'if-ended';
 
 /**
  * Returns the prologue of every script. It defines `$id`, `$parent`, `$name` and `$pid`, and `inside`, which runs a command
  * in the container's network namespace. `note` writes the undo script with the current values of `remembered`, so that a
  * later change of the network does not affect it. Call `note` before any change. Changes from before a reboot need no undo.
  */
-export function begin({ host, nic, parent, undoPath }: Wiring, undo: Lines, remembered: Lines = []): Lines {
+export function buildScriptPrologue({ host, nic, parent, undoPath }: NicScriptContext, undo: Lines, remembered: Lines = []): Lines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
   return [
     `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(nic.name)} undo=${quoteForShell(undoPath)} pid=$1`,
@@ -39,7 +39,7 @@ export function begin({ host, nic, parent, undoPath }: Wiring, undo: Lines, reme
     '[ "$now" = "$boot" ] || exec rm -f "$undo"',
     'net=$1',
     'if [ -z "$net" ] && [ -n "$pid" ] && [ "$(readlink "/proc/$pid/ns/net")" = "$space" ]; then net=/proc/$pid/ns/net; fi',
-    `if [ "$2" = ${ifEnded} ]; then`,
+    `if [ "$2" = ${onlyIfExitedArg} ]; then`,
     '  [ -z "$net" ] && { [ -n "$pid" ] || ! ip link show dev "$id" >/dev/null 2>&1; } || exit 0',
     'fi',
     ...undo,
@@ -69,7 +69,7 @@ export function vlanNameOf(parent: string, vlan: number): string {
  * Sets `$lower` to the NIC's lower interface. An existing VLAN interface is reused; Muster's own is deleted with
  * its last NIC.
  */
-export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
+export function buildLowerInterfaceLines({ nic: { vlan }, parent, undoPath }: NicScriptContext): {
   readonly up: Lines;
   readonly undo: Lines;
 } {
@@ -87,7 +87,7 @@ export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
       `  lower=${own}`,
       `  ip link add link "$parent" name ${own} type vlan id ${vlan} || refuse "making VLAN ${vlan} on $parent: it takes the kernel module 8021q"`,
       'fi',
-      `[ "$lower" != ${own} ] || { ${silence(own).join('; ')}; }`,
+      `[ "$lower" != ${own} ] || { ${buildHostIsolationLines(own).join('; ')}; }`,
       'ip link set dev "$lower" up',
       'exec 9<&-',
     ],
@@ -99,7 +99,7 @@ export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
 }
 
 /** Keeps the host from sending or replying on an interface that only carries instances' frames. A larger MTU may undo this. */
-export function silence(link: string): Lines {
+export function buildHostIsolationLines(link: string): Lines {
   return [
     `[ ! -d "/proc/sys/net/ipv6/conf/${link}" ] || echo 1 >"/proc/sys/net/ipv6/conf/${link}/disable_ipv6"`,
     `echo 8 >"/proc/sys/net/ipv4/conf/${link}/arp_ignore"`,
@@ -108,6 +108,6 @@ export function silence(link: string): Lines {
 }
 
 /** A NIC without an MTU inherits the parent's. A VM learns the MTU only if the NIC or the network sets one. */
-export function inheritMtu({ nic }: Wiring): Lines {
+export function inheritMtu({ nic }: NicScriptContext): Lines {
   return nic.mtu === undefined ? ['[ -z "$1" ] || inside ip link set dev "$name" mtu "$mtu"'] : [];
 }

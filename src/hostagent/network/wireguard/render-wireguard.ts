@@ -1,4 +1,4 @@
-import { networkSettings, tunnelBytes } from '../../../api/defaults.ts';
+import { networkSettings, tunnelOverheadBytes } from '../../../api/defaults.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { findWireGuardPort } from '../../../api/network/encryption.ts';
@@ -55,7 +55,7 @@ export function renderWireGuard(
   // Keep the interface's MTU as small as the networks allow, because WireGuard pads packets up to its MTU.
   const sizes = networks.flatMap((network) => {
     const { mode, mtu } = networkSettings(network).bridge;
-    const ownBytes = tunnelBytes[mode];
+    const ownBytes = tunnelOverheadBytes[mode];
     return ownBytes === undefined ? [] : mtu + ownBytes + ipv4HeaderBytes;
   });
   return {

@@ -6,14 +6,14 @@ import { canonicalSubnet } from '../../../base/net/subnets.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { expectAddress, expectLink, expectMtu, expectRoute, expectUp } from '../../drift/expectation.ts';
-import { keptStateOf } from '../../drift/kept-state.ts';
-import { keptTablesOf } from '../../drift/kept-tables.ts';
+import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
+import { enforcedNftTablesOf } from '../../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { findProgram } from '../../exec/find-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import { listLinks, type Link } from '../list-links.ts';
-import { tunnelMark, wireGuardPrefix } from '../names.ts';
+import { tunnelAliasPrefix, wireGuardPrefix } from '../names.ts';
 import { dropTable, loadRules } from '../nft-table.ts';
 import { wireGuardRules, wireGuardTable, type WireGuardSpec, isSameConfig } from './render-wireguard.ts';
 
@@ -50,11 +50,11 @@ export class WireGuardDevice {
   /** Sets up the interface, or repairs it. No event announces a change of its peers, so call this regularly. */
   async ensure(spec: WireGuardSpec, signal: AbortSignal): Promise<void> {
     const name = this.#name;
-    const kept = keptStateOf(this.#commands);
+    const kept = enforcedHostStateOf(this.#commands);
     const { privateKey } = await this.#readKey();
     const config = `[Interface]\nPrivateKey = ${privateKey}\n${spec.config}`;
     const alias = `muster-wireguard:${sha256Hex(`${spec.address} ${config}`).slice(0, 16)}`;
-    if (!keptTablesOf(this.#commands).list().includes(wireGuardTable))
+    if (!enforcedNftTablesOf(this.#commands).list().includes(wireGuardTable))
       await loadRules(this.#commands, wireGuardRules, signal);
     const link = await this.#findLink(signal);
     const isSetUp = link?.ifalias === alias;
@@ -116,7 +116,7 @@ export class WireGuardDevice {
   async removeClearTunnels(address: string | undefined, signal: AbortSignal): Promise<boolean> {
     const clear = [...(await listLinks(this.#commands, signal)).values()].filter(
       ({ ifalias, linkinfo }) =>
-        ifalias?.startsWith(tunnelMark) === true &&
+        ifalias?.startsWith(tunnelAliasPrefix) === true &&
         (address === undefined || linkinfo?.info_data?.local !== address),
     );
     for (const { ifname } of clear) await this.#attempt('ip', ['link', 'delete', 'dev', ifname], signal);
@@ -126,7 +126,7 @@ export class WireGuardDevice {
   /** Deletes the interface and its key. wireguard-go exits when its interface is deleted. */
   async remove(signal: AbortSignal): Promise<void> {
     if (!(await isAccessible(this.#directory))) return;
-    await keptStateOf(this.#commands).release(this.#name);
+    await enforcedHostStateOf(this.#commands).release(this.#name);
     if ((await this.#findLink(signal)) !== undefined)
       await this.#commands.run({ program: 'ip', args: ['link', 'delete', 'dev', this.#name] }, signal);
     await loadRules(this.#commands, dropTable(wireGuardTable), signal);

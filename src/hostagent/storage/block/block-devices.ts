@@ -1,6 +1,6 @@
 import type { DiskUsage } from '../disk-usage.ts';
-import type { Freshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
-import type { ChangedRange } from '../tracked-snapshot.ts';
+import type { ListingFreshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
+import type { ChangedRange } from '../change-tracked-snapshot.ts';
 
 /**
  * The interface of a block storage backend. A pool is a flat set of independent, writable disks: volumes, snapshots, images
@@ -13,13 +13,13 @@ export interface BlockDevices {
   /** Whether an interrupted `clone` leaves either no disk or a complete, unmapped one. Such a clone needs no temporary name. */
   areClonesAtomic?(pool: PoolRef, use: { readonly isReplacement: boolean }): boolean;
   /** Called in every reconcile of every instance, so it must be cheap. By default the listing is current, not cached. */
-  list(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<DiskListing>;
+  list(pool: PoolRef, signal: AbortSignal, freshness?: ListingFreshness): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
   measureDisk(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<DiskUsage>;
   /** Whether the space of removed disks is still being freed. Absent if the backend does not say. */
   isFreeing?(pool: PoolRef, signal: AbortSignal): Promise<boolean>;
   /** Applies a step to the whole pool. Callers unmap all disks before `closePool`, and remove them before `deletePool`. */
-  apply(pool: PoolRef, step: PoolStep, signal: AbortSignal): Promise<void>;
+  apply(pool: PoolRef, step: PoolLifecycleAction, signal: AbortSignal): Promise<void>;
   /** False if new disks may hold old data instead of zeros. A VM's disk is then a file instead of a device. Default true. */
   canHoldRawDisks?(pool: PoolRef, signal: AbortSignal): Promise<boolean>;
   /**
@@ -28,7 +28,7 @@ export interface BlockDevices {
    */
   create(pool: PoolRef, name: string, sizeBytes: number, signal: AbortSignal): Promise<Disk>;
   /** Creates a point-in-time clone, even while `from` is being written to. */
-  clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal, how?: Cloning): Promise<Disk>;
+  clone(pool: PoolRef, from: Disk, name: string, signal: AbortSignal, how?: CloneOptions): Promise<Disk>;
   /** Atomically renames an unmapped disk. In a shared pool, fails if the name exists. */
   rename(pool: PoolRef, disk: Disk, name: string, signal: AbortSignal): Promise<void>;
   /** Resizes a disk. If the disk is mapped, its device gets the new size too. */
@@ -51,20 +51,20 @@ export interface BlockDevices {
   trackChanges?(pool: PoolRef, volume: Disk, signal: AbortSignal): ChangeTracker | undefined;
 }
 
-/** The changes of one volume. See `TrackedSnapshot`. */
+/** The changes of one volume. See `ChangeTrackedSnapshot`. */
 export interface ChangeTracker {
-  list(snapshot: MarkedDisk, baseline: string | undefined): AsyncIterable<ChangedRange>;
-  keep?(snapshot: MarkedDisk, baseline: string): Promise<void>;
+  list(snapshot: DiskWithChangeBaseline, baseline: string | undefined): AsyncIterable<ChangedRange>;
+  keep?(snapshot: DiskWithChangeBaseline, baseline: string): Promise<void>;
   /** Removes a baseline or a mark, if it exists. */
   drop?(name: string): Promise<void>;
 }
 
-export interface MarkedDisk extends Disk {
+export interface DiskWithChangeBaseline extends Disk {
   /** See `Cloning.mark`. */
   readonly mark: string;
 }
 
-export interface Cloning {
+export interface CloneOptions {
   /** A backend that cannot compare its clones keeps the present state of `from` under this name, until it is dropped. */
   readonly mark?: string | undefined;
   /** The clone is a snapshot and will never be written to, so it keeps the content that `from` has now. */
@@ -73,7 +73,7 @@ export interface Cloning {
   readonly onFixed?: (() => void) | undefined;
 }
 
-export type PoolStep = Extract<
+export type PoolLifecycleAction = Extract<
   StorageStep,
   { action: 'closePool' | 'createPool' | 'deletePool' | 'openPool' | 'removeLeftovers' }
 >;

@@ -3,7 +3,7 @@ import { stallTimeoutMs } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from '../mounted/disk-streams.ts';
-import type { FileSystems, FixedSizes } from '../mounted/file-systems.ts';
+import type { FileSystemBackend, FixedSizeOperations } from '../mounted/file-system-backend.ts';
 import {
   createMountedDriver,
   type MountedDriver,
@@ -41,7 +41,7 @@ export function createBlockDriver({
   readonly devices: BlockDevices & { readonly streams?: DiskStreams };
 }): MountedDriver {
   const { files } = deps;
-  const fileSystems: FileSystems = {
+  const fileSystems: FileSystemBackend = {
     ...devices,
     capacity: createSizes(files, devices),
     raw: {
@@ -94,7 +94,7 @@ async function requireModest(
     );
 }
 
-function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
+function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizeOperations {
   async function mapWithSpace(pool: PoolRef, disk: Disk, sizeBytes: number, signal: AbortSignal) {
     const device = await devices.map(pool, disk, gently, signal);
     const hadBytes = Number(await files.run('blockdev', ['--getsize64', device], signal));

@@ -1,10 +1,10 @@
 import { HostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
-import type { PoolWork } from '../mounted/pool-work.ts';
+import type { PoolCallContext } from '../mounted/pool-call-context.ts';
 
 /** Throws if the disk is in use. Checks the device, because a container's mount is visible only in its own mount namespace. */
 export async function requireIdle(
-  { files, pool, signal }: Pick<PoolWork, 'files' | 'pool' | 'signal'>,
+  { files, pool, signal }: Pick<PoolCallContext, 'files' | 'pool' | 'signal'>,
   name: string,
   device: string,
 ): Promise<void> {

@@ -5,14 +5,14 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import {
-  blankDisk,
+  zeroDiskHeader,
   chooseFileSize,
   describeBackingStore,
   growFile,
-  growMs,
-  identify,
+  growTimeoutMs,
+  readBlkidTags,
   classifyPoolSource,
-  occupied,
+  diskInUseError,
   requireBlank,
   requireSpace,
 } from '../backing-store.ts';
@@ -119,7 +119,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     });
 
   const isOurs = async ({ source, uid }: PoolRef, signal: AbortSignal): Promise<boolean> =>
-    (await identify(files, source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
+    (await readBlkidTags(files, source, signal)).get('UUID')?.slice(0, ownChars) === uid.slice(0, ownChars);
 
   async function mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void> {
     const { source } = pool;
@@ -138,7 +138,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 
   async function makeFile(pool: PoolRef, sizeBytes: number | undefined, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
-    if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'the file already exists');
+    if ((await files.list(source, signal)).length > 0) throw diskInUseError(pool, 'the file already exists');
     // The file of a killed attempt may occupy the space that this one needs.
     await files.run('rm', ['-f', '--', draftOf(pool)], signal, formatMs);
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
@@ -159,7 +159,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     // Allocates only the added range: holes that were punched into the rest may exceed the free space that was checked.
     const range = [`--offset=${had}`, `--length=${sizeBytes - had}`];
     await reserveSpace(pool, sizeBytes - had, signal, () =>
-      files.run('fallocate', [...range, '--', pool.source], signal, growMs),
+      files.run('fallocate', [...range, '--', pool.source], signal, growTimeoutMs),
     );
   }
 
@@ -200,7 +200,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (classifyPoolSource(pool.source) !== 'file') return;
       if (isPreallocated(pool)) await preallocateMore(pool, sizeBytes, signal);
       await growFile(files, pool, sizeBytes, signal);
-      await files.run('btrfs', ['filesystem', 'resize', 'max', directory], signal, growMs);
+      await files.run('btrfs', ['filesystem', 'resize', 'max', directory], signal, growTimeoutMs);
     },
 
     async remove(pool, directory, signal) {
@@ -223,7 +223,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       await script(unmountScript, [directory, isDisk ? 'disk' : 'file'], signal, formatMs);
       await (isDisk ? script(wipeScript, [place], signal, formatMs) : files.run('rm', ['--', place], signal));
       // The disk is zeroed only after wipefs, because wipefs refuses a disk that is still mounted somewhere.
-      if (isDisk) await blankDisk(files, place, signal);
+      if (isDisk) await zeroDiskHeader(files, place, signal);
     },
   };
 }

@@ -8,7 +8,7 @@ import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { waitForRelease } from '../release-space.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import type { TreeDriverDeps, Trees } from '../content/trees.ts';
+import type { TreeDriverDeps, DirectoryTreeBackend } from '../content/trees.ts';
 import { classifyPoolSource } from '../backing-store.ts';
 import { createBtrfsDisks } from './btrfs-disks.ts';
 import { createBtrfsStreams } from './btrfs-streams.ts';
@@ -106,7 +106,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   };
 }
 
-function createSubvolumes(files: PoolFiles): Trees {
+function createSubvolumes(files: PoolFiles): DirectoryTreeBackend {
   async function removeAtOnce(directory: string, signal: AbortSignal): Promise<boolean> {
     try {
       await files.run(diskProgram, ['delete-subvolume', directory], signal, stallTimeoutMs);

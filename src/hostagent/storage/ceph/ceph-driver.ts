@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { isHostError } from '../../exec/host-error.ts';
-import { tagReceiver } from '../../transfer/volume-transfer.ts';
-import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
+import { receiverTagOf } from '../../transfer/volume-transfer.ts';
+import type { BlockDevices, Disk, DiskListing, PoolLifecycleAction } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
-import { pendingRemovalPrefix, draftPrefix } from '../content/tree-entries.ts';
-import { unshared } from '../disk-usage.ts';
+import { pendingRemovalPrefix, temporaryEntryPrefix } from '../content/tree-entries.ts';
+import { exclusiveDiskUsage } from '../disk-usage.ts';
 import type { PoolRef, StorageDriver, PoolUsage } from '../driver.ts';
-import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
-import type { MountedTools } from '../mounted/pool-work.ts';
+import { nameTemporaryDisk, nameReplacementDisk, volumeOrImageOfDisk } from '../mounted/disk-names.ts';
+import type { MountedTools } from '../mounted/pool-call-context.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { createCephTools, askJson, type CephTools, wholeDiskMs } from './ceph-tools.ts';
+import { createCephTools, runJsonCommand, type CephTools, wholeDiskTimeoutMs } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import { trackImage } from './rbd-changes.ts';
 import {
@@ -68,9 +68,9 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
     measure: (pool, signal) => measurePool(on(pool, signal)),
     async measureDisk(pool, { id }, signal) {
       // Without --exact, each object that has a byte counts as 4 MiB.
-      const answer = await on(pool, signal).rbd(['du', '--exact', '--format=json', id], wholeDiskMs);
+      const answer = await on(pool, signal).rbd(['du', '--exact', '--format=json', id], wholeDiskTimeoutMs);
       const { images } = JSON.parse(answer) as { images: { used_size: number }[] }; // the format of rbd(8)
-      return unshared(images.reduce((sum, { used_size: bytes }) => sum + bytes, 0));
+      return exclusiveDiskUsage(images.reduce((sum, { used_size: bytes }) => sum + bytes, 0));
     },
     apply: (pool, step, signal) => apply(on(pool, signal), step),
     async create(pool, name, sizeBytes, signal) {
@@ -105,7 +105,7 @@ async function list(work: RbdWork): Promise<DiskListing> {
   };
 }
 
-async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
+async function apply(work: RbdWork, { action }: PoolLifecycleAction): Promise<void> {
   if (action === 'openPool') return;
   if (action === 'createPool') return createPool(work);
   if (action === 'removeLeftovers') return removeLeftovers(work);
@@ -118,22 +118,22 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
 }
 
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
-  if (!disk.name.startsWith(draftPrefix)) await ensureNoLockHolder(work, disk, { isTakeover: false });
-  // An image renamed to a successor (`nameSuccessor`) replaces the volume, so a member that still had the volume mapped would
+  if (!disk.name.startsWith(temporaryEntryPrefix)) await ensureNoLockHolder(work, disk, { isTakeover: false });
+  // An image renamed to a successor (`nameReplacementDisk`) replaces the volume, so a member that still had the volume mapped would
   // lose its writes. Raw disks are skipped: their file system's lock covers them, and the old volume may have none.
-  if (image === nameSuccessor(subjectOf(image)) && !isRawDisk(image))
-    await ensureNoLockHolder(work, describeDisk(subjectOf(image)), { isTakeover: false });
+  if (image === nameReplacementDisk(volumeOrImageOfDisk(image)) && !isRawDisk(image))
+    await ensureNoLockHolder(work, describeDisk(volumeOrImageOfDisk(image)), { isTakeover: false });
   await renameImage(work, disk.id, image);
 }
 
 async function remove(work: RbdWork, disk: Disk): Promise<void> {
   // A draft (an image still being written) is removed under its own name, because it may be too incomplete to be renamed.
-  if (disk.name.startsWith(draftPrefix)) {
+  if (disk.name.startsWith(temporaryEntryPrefix)) {
     try {
       await removeImage(work, disk.id);
       return;
     } catch (error) {
-      if (!isHostError(error, 'Busy') || disk.name !== nameDraft(work.pool, subjectOf(disk.name)))
+      if (!isHostError(error, 'Busy') || disk.name !== nameTemporaryDisk(work.pool, volumeOrImageOfDisk(disk.name)))
         throw error;
       // Ceph may keep listing even an evicted client (its bug 58120). The rename frees the name for the next attempt.
       await evictClients(work, disk);
@@ -176,11 +176,11 @@ function findHalfRemoved({ beingRemoved, pool }: RbdWork, images: readonly strin
  */
 async function findVanished(work: RbdWork, images: readonly string[]): Promise<readonly Disk[]> {
   const others = await work.mappings.listOthers(work, images.map(describeDisk));
-  return others.filter(({ name }) => !name.startsWith(draftPrefix));
+  return others.filter(({ name }) => !name.startsWith(temporaryEntryPrefix));
 }
 
 function doomedPrefixOf({ member = '' }: PoolRef): string {
-  return `${pendingRemovalPrefix}${tagReceiver(member)}-`;
+  return `${pendingRemovalPrefix}${receiverTagOf(member)}-`;
 }
 
 function isDoomed(image: string): boolean {
@@ -189,9 +189,9 @@ function isDoomed(image: string): boolean {
 
 /** Returns the usage as users see it, without Ceph's replicas. */
 async function measurePool({ ceph, osdPool, pool }: CephTools): Promise<PoolUsage> {
-  const { pools, stats } = await askJson<Usage>(ceph, ['df']);
+  const { pools, stats } = await runJsonCommand<Usage>(ceph, ['df']);
   const own = pools.find(({ name }) => name === (pool.settings?.ceph?.dataPool ?? osdPool))?.stats;
-  const { checks } = await askJson<{ checks: object }>(ceph, ['health']);
+  const { checks } = await runJsonCommand<{ checks: object }>(ceph, ['health']);
   const found = Object.entries(dangers).filter(([check]) => check in checks);
   const health = { faults: found.map(([, danger]) => `${danger}: see "ceph health detail"`) };
   // A new pool appears in Ceph's statistics only after a few seconds.

@@ -9,7 +9,7 @@ export function readLogin({ configFile = '/etc/ceph/ceph.conf', user = 'admin' }
 }
 
 /** Rethrows a tool's error, with a clear message for the most common one: the member has no Ceph configuration file. */
-export function explainLogin(access: Access | undefined, error: unknown): never {
+export function rethrowCephAuthError(access: Access | undefined, error: unknown): never {
   if (
     !isHostError(error, 'CommandFailed') ||
     error.failed?.stderrTail.includes('unable to open config file') !== true

@@ -1,7 +1,7 @@
 import { isHostError } from '../../exec/host-error.ts';
 import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { explainLogin, listLoginArgs } from './ceph-login.ts';
+import { rethrowCephAuthError, listLoginArgs } from './ceph-login.ts';
 
 type Tool = (args: readonly string[], timeoutMs?: number) => Promise<string>;
 
@@ -18,9 +18,9 @@ export interface CephTools {
 }
 
 /** The timeout of a command. Ceph takes 30 s to give up on an unresponsive client or OSD. */
-export const answerMs = 60_000;
+export const commandTimeoutMs = 60_000;
 /** The timeout for operations that touch a whole disk. */
-export const wholeDiskMs = 60 * 60_000;
+export const wholeDiskTimeoutMs = 60 * 60_000;
 
 export function createCephTools(
   files: PoolFiles,
@@ -33,10 +33,10 @@ export function createCephTools(
   const within = ['--pool', osdPool, '--namespace', namespace];
   const tool =
     (program: string, last: readonly string[]): Tool =>
-    (args, timeoutMs = answerMs) =>
+    (args, timeoutMs = commandTimeoutMs) =>
       files
         .run(program, [...login, ...args, ...last], signal, timeoutMs)
-        .catch((error: unknown) => explainLogin(pool.settings?.ceph, error));
+        .catch((error: unknown) => rethrowCephAuthError(pool.settings?.ceph, error));
   return {
     files,
     pool,
@@ -49,7 +49,7 @@ export function createCephTools(
   };
 }
 
-export async function askJson<Answer>(tool: Tool, args: readonly string[]): Promise<Answer> {
+export async function runJsonCommand<Answer>(tool: Tool, args: readonly string[]): Promise<Answer> {
   return JSON.parse(await tool([...args, '--format=json'])) as Answer; // Ceph keeps these formats stable across releases
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { listLoginArgs } from './ceph-login.ts';
-import { answerMs, wholeDiskMs, type CephTools } from './ceph-tools.ts';
+import { commandTimeoutMs, wholeDiskTimeoutMs, type CephTools } from './ceph-tools.ts';
 import type { RbdClient } from './rbd-client.ts';
 
 const devices = '/sys/bus/rbd/devices';
@@ -22,7 +22,7 @@ export const kernelClient: RbdClient = {
     return (await rbd(['map', image, '--options=noshare,noudev,ms_mode=prefer-crc'])).trim();
   },
   async resize({ image, rbd }, _device, sizeBytes) {
-    await rbd(['resize', '--no-progress', '--allow-shrink', `--size=${sizeBytes}B`, image], wholeDiskMs);
+    await rbd(['resize', '--no-progress', '--allow-shrink', `--size=${sizeBytes}B`, image], wholeDiskTimeoutMs);
   },
   async close({ files, pool, signal }, device) {
     if (device === undefined) return;
@@ -30,7 +30,7 @@ export const kernelClient: RbdClient = {
       'rbd',
       [...listLoginArgs(pool.settings?.ceph), 'unmap', '--options=noudev', device],
       signal,
-      answerMs,
+      commandTimeoutMs,
     );
   },
 };

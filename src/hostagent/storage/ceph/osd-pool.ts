@@ -1,6 +1,6 @@
 import { HostError } from '../../exec/host-error.ts';
 import { listLoginArgs } from './ceph-login.ts';
-import { answerMs, askJson, createCephTools, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
+import { commandTimeoutMs, runJsonCommand, createCephTools, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
 
 // rbd has a message of its own for a pool named `rbd`.
 const absence = /error opening pool .*\(2\)|error opening default pool|namespace .* does not exist/;
@@ -15,13 +15,13 @@ own=$1; shift
 
 /** Returns undefined if Ceph reports that the pool does not exist. */
 export function listImages({ rbd }: CephTools): Promise<readonly string[] | undefined> {
-  return ignoreMatchingError(absence, askJson(rbd, ['ls']));
+  return ignoreMatchingError(absence, runJsonCommand(rbd, ['ls']));
 }
 
 export async function createPool(tools: CephTools): Promise<void> {
   const { ceph, osdPool, pool, rbd } = tools;
   if ((await listImages(tools)) !== undefined) return;
-  const known = await askJson<string[]>(ceph, ['osd', 'pool', 'ls']);
+  const known = await runJsonCommand<string[]>(ceph, ['osd', 'pool', 'ls']);
   const dataPool = pool.settings?.ceph?.dataPool;
   if (dataPool !== undefined && !known.includes(dataPool))
     throw new HostError(
@@ -73,7 +73,7 @@ async function isAllOurs({ files, namespace, osdPool, pool, rados, signal }: Cep
   if ((await ignoreMatchingError(/error stat-ing .*\(2\)/, rados(['stat', madeObject]))) === undefined)
     return false;
   const where = [...listLoginArgs(pool.settings?.ceph), '--pool', osdPool];
-  return (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, answerMs)) === '';
+  return (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, commandTimeoutMs)) === '';
 }
 
 async function deleteOsdPool({ ceph }: CephTools, name: string): Promise<boolean> {

@@ -2,10 +2,10 @@ import type { SessionRunner } from '../../exec/session.ts';
 import { readCommandLines } from '../../exec/stream-command.ts';
 import type { ChangeTracker, Disk } from '../block/block-devices.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { listOthersInSeries } from '../tracked-snapshot.ts';
+import { listOtherBaselinesInSeries } from '../change-tracked-snapshot.ts';
 import { listLoginArgs } from './ceph-login.ts';
-import { askJson, type CephTools } from './ceph-tools.ts';
-import { locate } from './rbd-images.ts';
+import { runJsonCommand, type CephTools } from './ceph-tools.ts';
+import { formatRbdImageSpec } from './rbd-images.ts';
 
 // The output is one line of any length, so it is cut after each range.
 const diffScript = `#!/bin/bash
@@ -15,10 +15,10 @@ rbd "$@" | tr '}' '\\n'`;
 /** A baseline is an RBD snapshot of the volume's image. It holds the data that has been overwritten since. */
 export function trackImage(tools: CephTools, sessions: SessionRunner, volume: Disk): ChangeTracker {
   const { pool, rbd, signal } = tools;
-  const pathOf = (snapshot: string): string => locate(tools, `${volume.id}@${snapshot}`);
+  const pathOf = (snapshot: string): string => formatRbdImageSpec(tools, `${volume.id}@${snapshot}`);
   const remove = (name: string): Promise<string> => rbd(['snap', 'rm', '--no-progress', pathOf(name)]);
   const listNames = async (): Promise<readonly string[]> =>
-    (await askJson<{ name: string }[]>(rbd, ['snap', 'ls', volume.id])).map(({ name }) => name);
+    (await runJsonCommand<{ name: string }[]>(rbd, ['snap', 'ls', volume.id])).map(({ name }) => name);
   return {
     async *list({ mark }, baseline) {
       if (baseline === undefined) return;
@@ -35,12 +35,12 @@ export function trackImage(tools: CephTools, sessions: SessionRunner, volume: Di
     },
     async keep({ mark }, baseline) {
       await rbd(['snap', 'rename', pathOf(mark), pathOf(baseline)]);
-      for (const name of listOthersInSeries(await listNames(), baseline)) await remove(name);
+      for (const name of listOtherBaselinesInSeries(await listNames(), baseline)) await remove(name);
     },
     async drop(baseline) {
       const names = await listNames();
       // A run that was killed may have left the one before.
-      for (const name of listOthersInSeries(names, baseline)) await remove(name);
+      for (const name of listOtherBaselinesInSeries(names, baseline)) await remove(name);
       if (names.includes(baseline)) await remove(baseline);
     },
   };

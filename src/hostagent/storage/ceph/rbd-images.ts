@@ -1,8 +1,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { pendingRemovalPrefix, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
-import { askJson, ignoreMatchingError, wholeDiskMs, type CephTools } from './ceph-tools.ts';
+import { pendingRemovalPrefix, temporaryEntryPrefix, imagePrefix } from '../content/tree-entries.ts';
+import { runJsonCommand, ignoreMatchingError, wholeDiskTimeoutMs, type CephTools } from './ceph-tools.ts';
 import { listImages } from './osd-pool.ts';
 
 type RemovalTools = CephTools & { readonly clock: Clock };
@@ -40,7 +40,7 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string, ma
   );
   const depth = Number(inherited ?? 1) + 1;
   const isTooDeep = depth > (isAtRest ? maxAncestors.ofRestore : maxAncestors.ofAny);
-  if (isTooDeep) await tools.rbd(['flatten', '--no-progress', image], wholeDiskMs);
+  if (isTooDeep) await tools.rbd(['flatten', '--no-progress', image], wholeDiskTimeoutMs);
   await tools.rbd(['image-meta', 'set', image, depthKey, `${isTooDeep ? 0 : depth}`]);
 }
 
@@ -50,7 +50,7 @@ async function cloneAtRest(tools: CephTools, from: string, image: string): Promi
   if ((await ignoreMatchingError(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
   // The snapshot gets its final name last, because an interrupted one has no object map, and cannot be cloned.
   const moment = await takeMoment(tools, from, image);
-  const naming = tools.rbd(['snap', 'rename', locate(tools, moment), locate(tools, base)]);
+  const naming = tools.rbd(['snap', 'rename', formatRbdImageSpec(tools, moment), formatRbdImageSpec(tools, base)]);
   if ((await ignoreMatchingError(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
   await clone(tools, base, image);
 }
@@ -81,14 +81,14 @@ function clone(tools: CephTools, snapshot: string, image: string): Promise<strin
   return takeName(tools, image, [
     'clone',
     snapshot,
-    locate(tools, image),
+    formatRbdImageSpec(tools, image),
     '--rbd-default-clone-format=2',
     ...listLayoutArgs(tools),
   ]);
 }
 
 export async function renameImage(tools: CephTools, image: string, to: string): Promise<void> {
-  await takeName(tools, to, ['rename', image, locate(tools, to)]);
+  await takeName(tools, to, ['rename', image, formatRbdImageSpec(tools, to)]);
 }
 
 /** Runs an `rbd` command that claims a name. If a killed rename left a stale `rbd_id` object, removes that and retries. */
@@ -104,7 +104,7 @@ export async function removeImage(tools: RemovalTools, image: string): Promise<v
   // A partly removed image can no longer be opened.
   await ignoreMatchingError(
     /error opening image .*\(2\)/,
-    tools.rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),
+    tools.rbd(['snap', 'purge', '--no-progress', image], wholeDiskTimeoutMs),
   );
   const args = ['rm', '--no-progress', '--rbd-move-parent-to-trash-on-remove=true', image];
   await removeOnceUnwatched(tools, image, args, /delete error: \(2\)/);
@@ -117,10 +117,10 @@ export async function removeImage(tools: RemovalTools, image: string): Promise<v
 export async function removeUnusedParents(tools: RemovalTools): Promise<void> {
   // Repeats, because removing one can leave its own parent unused.
   for (let count = Infinity; ;) {
-    const trash = await askJson<TrashEntry[]>(tools.rbd, ['trash', 'ls']);
+    const trash = await runJsonCommand<TrashEntry[]>(tools.rbd, ['trash', 'ls']);
     // Only images that Muster put into the trash. Those with other names belong to an administrator.
     const parents = trash.filter(
-      ({ name }) => name.startsWith(pendingRemovalPrefix) || name.startsWith(draftPrefix),
+      ({ name }) => name.startsWith(pendingRemovalPrefix) || name.startsWith(temporaryEntryPrefix),
     );
     if (parents.length >= count) return;
     count = parents.length;
@@ -138,7 +138,7 @@ async function removeOnceUnwatched(
   harmless: RegExp,
 ): Promise<void> {
   const remove = async (): Promise<string> =>
-    (await ignoreMatchingError(harmless, rbd(args, wholeDiskMs))) ?? '';
+    (await ignoreMatchingError(harmless, rbd(args, wholeDiskTimeoutMs))) ?? '';
   const untilMs = clock.monotonicMs() + forgetClientMs;
   while ((await ignoreMatchingError(/still has watchers/, remove())) === undefined) {
     if (clock.monotonicMs() > untilMs)
@@ -147,7 +147,7 @@ async function removeOnceUnwatched(
   }
 }
 
-export function locate({ namespace, osdPool }: CephTools, image: string): string {
+export function formatRbdImageSpec({ namespace, osdPool }: CephTools, image: string): string {
   return `${osdPool}/${namespace}/${image}`;
 }
 

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { subjectOf } from '../mounted/disk-names.ts';
+import { volumeOrImageOfDisk } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { askJson, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
+import { runJsonCommand, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
 
 /**
  * Records which member has a disk. RBD's own lock cannot do that, because any client can take it. This lock is on the
@@ -55,7 +55,7 @@ export async function ensureNoMoveTarget(tools: CephTools, disk: Disk, former?: 
 }
 
 /** Makes this host, which has joined the disk, its holder. False if it was fenced in the meantime. */
-export async function promote(
+export async function promoteToLockHolder(
   tools: CephTools,
   disk: Disk,
   lock: DiskLock,
@@ -137,7 +137,7 @@ async function isUnusedByOtherMembers(
   holder: Holder,
   role: LockRole,
 ): Promise<boolean> {
-  if (role === 'holder' && subjectOf(disk.name) === disk.name) return false;
+  if (role === 'holder' && volumeOrImageOfDisk(disk.name) === disk.name) return false;
   return !(await listClients(tools, disk)).some((client) => clientsOf(holder).includes(client));
 }
 
@@ -148,7 +148,7 @@ export async function evictClients(tools: CephTools, disk: Disk): Promise<void> 
 }
 
 async function listClients({ rbd }: CephTools, disk: Disk): Promise<readonly string[]> {
-  const { watchers } = await askJson<{ watchers: { address: string }[] }>(rbd, ['status', disk.id]);
+  const { watchers } = await runJsonCommand<{ watchers: { address: string }[] }>(rbd, ['status', disk.id]);
   return watchers.map(({ address }) => address);
 }
 
@@ -157,11 +157,11 @@ function clientsOf({ cookie }: Pick<DiskLock, 'cookie'>): readonly string[] {
 }
 
 async function findHeader({ rbd }: CephTools, disk: Disk): Promise<string> {
-  return `rbd_header.${(await askJson<{ id: string }>(rbd, ['info', disk.id])).id}`;
+  return `rbd_header.${(await runJsonCommand<{ id: string }>(rbd, ['info', disk.id])).id}`;
 }
 
 async function findHolder({ rados }: CephTools, object: string, role: LockRole): Promise<Holder | undefined> {
-  const answer = askJson<{ lockers: Holder[] }>(rados, ['lock', 'info', object, lockNames[role]]);
+  const answer = runJsonCommand<{ lockers: Holder[] }>(rados, ['lock', 'info', object, lockNames[role]]);
   return (await ignoreMatchingError(/(get_lock_info|error opening pool).*\(2\)/, answer))?.lockers[0];
 }
 

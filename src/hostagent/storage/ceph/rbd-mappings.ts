@@ -6,15 +6,15 @@ import { HostError } from '../../exec/host-error.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { draftPrefix } from '../content/tree-entries.ts';
+import { temporaryEntryPrefix } from '../content/tree-entries.ts';
 import { diskProgram } from '../disk-program.ts';
-import { answerMs, createCephTools, type CephTools } from './ceph-tools.ts';
+import { commandTimeoutMs, createCephTools, type CephTools } from './ceph-tools.ts';
 import { hasKernelClient, kernelClient } from './kernel-client.ts';
 import type { Mapping } from './rbd-client.ts';
 import {
   describeLock,
   hasLock,
-  promote,
+  promoteToLockHolder,
   releaseLock,
   takeLock,
   ensureNoLockHolder,
@@ -59,7 +59,7 @@ export class RbdMappings {
       await close(await this.#describe(tools, known), known);
     }
     // A disk still being created (a draft) needs no lock: it is named after its member, and no other member touches it.
-    const object = disk.name.startsWith(draftPrefix)
+    const object = disk.name.startsWith(temporaryEntryPrefix)
       ? undefined
       : await ensureNoLockHolder(tools, disk, { isTakeover, former: known?.lock });
     return this.#withUndo(tools, disk, () => this.#open(tools, disk, object));
@@ -129,7 +129,7 @@ export class RbdMappings {
   /** Makes this member the holder of a joined disk. Returns false if its client has been fenced. */
   async #hold(tools: CephTools, known: MappingRecord, isTakeover: boolean): Promise<boolean> {
     if (known.isJoined !== true || known.lock === undefined) return true;
-    if (!(await promote(tools, known.disk, known.lock, isTakeover))) return false;
+    if (!(await promoteToLockHolder(tools, known.disk, known.lock, isTakeover))) return false;
     await this.#records.put(keyOf(tools, known.disk), { ...known, isJoined: undefined });
     return true;
   }
@@ -137,7 +137,7 @@ export class RbdMappings {
   #withUndo(tools: CephTools, disk: Disk, open: () => Promise<string>): Promise<string> {
     return withRevert((revert) => {
       revert.add(() =>
-        this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(answerMs)), disk),
+        this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(commandTimeoutMs)), disk),
       );
       return open();
     });
@@ -172,7 +172,7 @@ async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise
   const device = await clients[client].find(mapping);
   if (
     device !== undefined &&
-    (await mapping.files.run(diskProgram, ['idle', device], mapping.signal, answerMs)) !== ''
+    (await mapping.files.run(diskProgram, ['idle', device], mapping.signal, commandTimeoutMs)) !== ''
   )
     throw new HostError('Busy', `unmapping ${disk.name}: ${device} is still mounted`);
   await clients[client].close(mapping, device);

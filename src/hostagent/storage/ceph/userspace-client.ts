@@ -1,7 +1,7 @@
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { readLogin } from './ceph-login.ts';
-import { answerMs, wholeDiskMs } from './ceph-tools.ts';
+import { commandTimeoutMs, wholeDiskTimeoutMs } from './ceph-tools.ts';
 import type { Mapping, RbdClient } from './rbd-client.ts';
 
 // Exempts the daemon from the OOM killer, if the host allows that.
@@ -50,11 +50,11 @@ export const userspaceClient: RbdClient = {
     const file = { type: 'fuse', id: 'file', mountpoint: place, writable: true, 'allow-other': 'off' };
     const format = (part: object): string => JSON.stringify({ ...part, 'node-name': 'disk' });
     const args = ['-c', openScript, 'open', place, '--blockdev', format(disk), '--export', format(file)];
-    return (await files.run('sh', args, signal, answerMs)).trim();
+    return (await files.run('sh', args, signal, commandTimeoutMs)).trim();
   },
   async resize({ files, place, signal }, device, sizeBytes) {
-    await files.run('truncate', [`--size=${sizeBytes}`, '--', place], signal, wholeDiskMs);
-    await files.run('losetup', ['--set-capacity', device], signal, answerMs);
+    await files.run('truncate', [`--size=${sizeBytes}`, '--', place], signal, wholeDiskTimeoutMs);
+    await files.run('losetup', ['--set-capacity', device], signal, commandTimeoutMs);
   },
   async close(mapping, device = '') {
     const { files, place, signal } = mapping;
@@ -62,7 +62,7 @@ export const userspaceClient: RbdClient = {
       'sh',
       ['-c', closeScript, 'close', place, device, (await findServer(mapping)) ?? ''],
       signal,
-      answerMs,
+      commandTimeoutMs,
     );
   },
 };

@@ -1,17 +1,17 @@
 import { dirname, join } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
-import { diskProgram, sealedIn, showWithoutLinks, withIds } from '../disk-program.ts';
+import { diskProgram, confinedToDirectory, withIdmappedMountNoSymlinks, inUserNamespace } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import type { OwnedTree } from './as-root-of.ts';
+import type { OwnedTree } from './as-container-root.ts';
 
-export const copyMs = 60 * 60_000;
+export const copyTimeoutMs = 60 * 60_000;
 
 /** Keeps a large copy from delaying every other flush: see `native/muster-pace/muster-pace.c`. */
 const paceLibrary = join(dirname(diskProgram), 'muster-pace');
 
 /** Call this before a copy gets its final name. Otherwise a power failure could leave empty files under that name. */
 export async function flushFiles(files: PoolFiles, directory: string, signal: AbortSignal): Promise<void> {
-  await files.run('sync', ['-f', '--', directory], signal, copyMs);
+  await files.run('sync', ['-f', '--', directory], signal, copyTimeoutMs);
 }
 
 // Files that vanish while an instance runs are left out of the copy. It still fails if cp was killed, or if the
@@ -74,7 +74,7 @@ rsync=(rsync -lHogDtpAXXS --numeric-ids --delete --force --modify-window=-1)
 
 const stateScript = 'exec find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs -exec cp -a -t "$2" -- {} +';
 
-export interface Copying {
+export interface CopyFilesRequest {
   readonly from: Pick<OwnedTree, 'directory' | 'storedAs'>;
   /** The copy runs with this tree's privileges. */
   readonly to: OwnedTree;
@@ -84,39 +84,39 @@ export interface Copying {
  * Copies a directory's contents into an existing directory, and skips files that are up to date. It enters no
  * mount, and follows no symlink that the container's root places in its way.
  */
-export function copyFiles(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+export function copyFiles(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
   return copy(commands, copyScript, copying, signal);
 }
 
 /** The first pass of a copy from a tree in use. The result is incomplete until `copyChanges`. */
-export function precopyFiles(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+export function precopyFiles(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
   return copy(commands, precopyScript, copying, signal);
 }
 
 /** Makes the result of `precopyFiles` equal to its source. */
-export function copyChanges(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+export function copyChanges(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
   return copy(commands, changesScript, copying, signal);
 }
 
 /** Copies only what lies beside `rootfs/`, such as the state of a TPM. */
-export function copyState(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
+export function copyFilesBesideRootfs(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
   return copy(commands, stateScript, copying, signal);
 }
 
 async function copy(
   commands: CommandRunner,
   script: string,
-  { from, to }: Copying,
+  { from, to }: CopyFilesRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const words = ['bash', '-c', script, 'copy', from.directory, to.directory, paceLibrary, diskProgram];
   const stored = { base: from.storedAs };
   const [written, ids] =
     to.isHostRoot === true
-      ? [sealedIn(to.directory, words), { ...to.ids, ...stored }]
-      : [showWithoutLinks(withIds(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
+      ? [confinedToDirectory(to.directory, words), { ...to.ids, ...stored }]
+      : [withIdmappedMountNoSymlinks(inUserNamespace(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
   await commands.run(
-    { ...showWithoutLinks(written, from.directory, stored, ids), timeoutMs: copyMs },
+    { ...withIdmappedMountNoSymlinks(written, from.directory, stored, ids), timeoutMs: copyTimeoutMs },
     signal,
   );
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { limitMemory } from '../../exec/limit-memory.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { feedCommand } from '../../exec/stream-command.ts';
+import { runWithStreamedInput } from '../../exec/stream-command.ts';
 import { diskProgram } from '../disk-program.ts';
-import { asRootOf, type OwnedTree } from './as-root-of.ts';
-import { foldPaths } from './fold-paths.ts';
-import { flagsKey } from './flags-entry.ts';
+import { asContainerRoot, type OwnedTree } from './as-container-root.ts';
+import { shortenLongTarPaths } from './shorten-long-tar-paths.ts';
+import { fileFlagsHeaderKey } from './flags-entry.ts';
 
 // Attributes that may be dropped: security labels, which the host's kernel assigns, and those of other file systems.
 const harmlessAttributes = '(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+)';
@@ -22,7 +22,7 @@ END {
 // tar only warns about an attribute that it cannot set.
 const lossFilter = `
 /Cannot set .${harmlessAttributes}. / { next }
-/Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${flagsKey}|File name too long$/ ||
+/Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${fileFlagsHeaderKey}|File name too long$/ ||
 /Cannot change ownership .*: Invalid argument$|Cannot mknod: Operation not permitted$/ {
   if (lost == "") lost = $0
   next
@@ -42,7 +42,7 @@ const squashfsLossFilter = `
 ${reportLoss}`;
 const lossScript = 'set -o pipefail; "$@" 2>&1 | awk "$0" >&2';
 
-// Keeps reading after tar has exited, because a sender reports its failure last. Then undoes `foldPaths`.
+// Keeps reading after tar has exited, because a sender reports its failure last. Then undoes `shortenLongTarPaths`.
 const extractScript = `
 set -e
 directory=$1 stash=$2 disk=$3
@@ -78,18 +78,18 @@ export function tarOptions(directory: string): readonly string[] {
   ];
 }
 
-/** Wraps a tar command so that it fails if it cannot keep something: see `findLoss`. */
-export function reportingLosses(tar: readonly string[]): readonly string[] {
+/** Wraps a tar command so that it fails if it cannot keep something: see `findDataLossError`. */
+export function failOnTarDataLoss(tar: readonly string[]): readonly string[] {
   return ['bash', '-c', lossScript, lossFilter, ...tar];
 }
 
 /** Wraps an unsquashfs command so that it fails if it cannot preserve something. */
-export function reportingSquashfsLosses(unsquashfs: readonly string[]): readonly string[] {
+export function failOnSquashfsDataLoss(unsquashfs: readonly string[]): readonly string[] {
   return ['bash', '-c', lossScript, squashfsLossFilter, ...unsquashfs];
 }
 
 /** Returns a descriptive error if the command failed because something could not be preserved, and otherwise undefined. */
-export function findLoss(error: unknown): HostError | undefined {
+export function findDataLossError(error: unknown): HostError | undefined {
   if (!isHostError(error, 'CommandFailed')) return undefined;
   const loss = /cannot keep (?:tar: )?(.*)$/.exec((error.failed?.stderrTail ?? error.message).trim())?.[1];
   if (loss === undefined) return undefined;
@@ -98,7 +98,7 @@ export function findLoss(error: unknown): HostError | undefined {
     : /not permitted$/.test(loss)
       ? '; only a privileged container can have such a file'
       : '';
-  const cause = loss.includes(flagsKey)
+  const cause = loss.includes(fileFlagsHeaderKey)
     ? 'immutable and append-only files need a privileged container'
     : loss;
   return new HostError('NotSupported', `cannot unpack the archive without loss: ${cause}${advice}`);
@@ -125,15 +125,15 @@ export async function extractArchive(
     stash: `.muster-${randomBytes(8).toString('hex')}`,
     allowsFlags: tree.isHostRoot === true,
   };
-  // Sets directories' times and modes last, because `foldPaths` moves deep directories, so the entries of one directory are no
+  // Sets directories' times and modes last, because `shortenLongTarPaths` moves deep directories, so the entries of one directory are no
   // longer consecutive.
-  const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
+  const tar = failOnTarDataLoss(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
-  const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.directory}` };
+  const command = { ...limitMemory(asContainerRoot(tree, words)), doing: `unpacking into ${tree.directory}` };
   try {
-    await feedCommand(sessions, command, (_output, until) => foldPaths(archive(until), folding), signal);
+    await runWithStreamedInput(sessions, command, (_output, until) => shortenLongTarPaths(archive(until), folding), signal);
   } catch (error) {
-    throw findLoss(error) ?? error;
+    throw findDataLossError(error) ?? error;
   }
 }
 

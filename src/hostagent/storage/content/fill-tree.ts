@@ -6,22 +6,22 @@ import { minIdCount, type IdMap } from '../../id-map.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import type { PoolRef, VolumeImage, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
-import { auditTree } from './audit-tree.ts';
+import { scanCopyRequirements } from './scan-copy-requirements.ts';
 import { flushFiles } from './copy-files.ts';
 import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
 import { trackCopy } from './track-copy.ts';
-import { findEntry, inspectPool, nameImage, nameSnapshot, withDraft } from './tree-entries.ts';
-import { setTreeOwner, workerOf } from './tree-owners.ts';
+import { findEntry, inspectPool, nameImage, nameSnapshot, withTemporaryEntry } from './tree-entries.ts';
+import { setTreeOwner, fileAccessIdMapOf } from './tree-owners.ts';
 import {
-  allowanceOf,
-  exceedsUsual,
-  usualAllowance,
-  type Allowance,
+  privilegeLimitOf,
+  exceedsDefaultPrivileges,
+  defaultPrivilegeLimit,
+  type PrivilegeLimit,
   addWritePrivileges,
 } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
 import { unpackImage } from './unpack-image.ts';
-import { findExcess, unpackWithinLimit } from './unpack-limit.ts';
+import { findUnpackLimitError, unpackWithinLimit } from './unpack-limit.ts';
 
 interface Filling {
   readonly from: VolumeOrigin;
@@ -32,7 +32,7 @@ interface Filling {
   readonly isForDisk?: boolean;
 }
 
-export async function fill(
+export async function populateVolumeTree(
   deps: TreeDriver,
   pool: PoolRef,
   { from, draft, own, entries, isForDisk = false }: Filling,
@@ -69,7 +69,7 @@ async function fillFromImage(
   signal: AbortSignal,
 ): Promise<void> {
   const { image } = from;
-  const allowance = allowanceOf(own, own.base === 0 && image.isTrusted === true);
+  const allowance = privilegeLimitOf(own, own.base === 0 && image.isTrusted === true);
   if (deps.trees.areCopiedAtOnce && image.isData !== true && image.isOfOneHost !== true) {
     const name = nameImage(from.digest);
     const kept = entries.includes(name)
@@ -82,12 +82,12 @@ async function fillFromImage(
           signal,
         ).catch((error: unknown) => {
           // All tenants get copies of a cached image, so an image that needs more privileges is unpacked for each volume.
-          if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
+          if (isHostError(error, 'NotSupported') && exceedsDefaultPrivileges(allowance)) return undefined;
           throw error;
         });
     // If the cached image looks too large, it is unpacked as without a cache, and the pool's quota decides:
     // it may fit when compressed.
-    if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
+    if (kept !== undefined && (await findUnpackLimitError(deps.files, kept, image, signal)) === undefined)
       return deps.trees.copy(kept, draft, own, signal);
   }
   await unpack(deps, { image, directory: draft, ids: own, allowance, isForDisk }, report, signal);
@@ -98,7 +98,7 @@ interface Unpacking {
   readonly directory: string;
   /** The IDs that will own the files. */
   readonly ids: IdMap;
-  readonly allowance: Allowance;
+  readonly allowance: PrivilegeLimit;
   readonly isForDisk: boolean;
 }
 
@@ -109,7 +109,7 @@ async function unpack(
   signal: AbortSignal,
 ): Promise<void> {
   await deps.trees.make(directory, signal, isForDisk || image.compression === 'disk');
-  const target = { directory, ids: workerOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
+  const target = { directory, ids: fileAccessIdMapOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
   await unpackWithinLimit(
     image,
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
@@ -118,7 +118,7 @@ async function unpack(
   const subvolumes = deps.trees.hasSubvolumes && !isForDisk ? await readImageSubvolumes(image) : undefined;
   if (subvolumes !== undefined && subvolumes.length > 0) {
     const tree = { ...target, owner: target.storedAs };
-    const needs = await auditTree(deps.files, tree, signal);
+    const needs = await scanCopyRequirements(deps.files, tree, signal);
     await recreateSubvolumes(deps.sessions, addWritePrivileges(tree, needs, allowance), subvolumes, signal);
   }
   await flushFiles(deps.files, directory, signal);
@@ -151,10 +151,10 @@ async function cacheImage(
   const make = async (): Promise<void> => {
     const { entries } = await inspectPool(files, pool, signal);
     if (entries.includes(name)) return;
-    await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
+    await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
       await unpack(
         deps,
-        { image, directory: draft, ids, allowance: usualAllowance, isForDisk },
+        { image, directory: draft, ids, allowance: defaultPrivilegeLimit, isForDisk },
         report,
         signal,
       );

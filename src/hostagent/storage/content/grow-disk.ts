@@ -18,10 +18,10 @@ export async function growDisk(
   signal: AbortSignal,
 ): Promise<void> {
   const { entries } = await inspectPool(files, pool, signal);
-  await growDiskIn(files, findEntry(pool, entries, name), sizeBytes, signal);
+  await growDiskInDirectory(files, findEntry(pool, entries, name), sizeBytes, signal);
 }
 
-export async function growDiskIn(
+export async function growDiskInDirectory(
   files: PoolFiles,
   directory: string,
   sizeBytes: number,

@@ -3,16 +3,16 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
+import { streamCommandOutput, type StreamedCommand } from '../../exec/stream-command.ts';
 import { diskProgram } from '../disk-program.ts';
-import type { Packing } from '../driver.ts';
-import { asRootOf, type OwnedTree } from './as-root-of.ts';
-import { encodeList, flagsKey, maxFlagBytes } from './flags-entry.ts';
+import type { ArchiveMode } from '../driver.ts';
+import { asContainerRoot, type OwnedTree } from './as-container-root.ts';
+import { encodeFileListTarEntry, fileFlagsHeaderKey, maxFlagBytes } from './flags-entry.ts';
 
 /** Works around a bug of Linux 6.1: see `native/muster-acl/muster-acl.c`. */
 const aclLibrary = join(dirname(diskProgram), 'muster-acl');
 
-const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
+const tarPrograms: Readonly<Record<ArchiveMode, readonly string[]>> = {
   gzip: ['tar', '--use-compress-program=gzip -1 -n'],
   // A PID namespace makes the output reproducible: tar puts its PID in the header of each sparse (on ZFS, compressed) file.
   stable: [
@@ -31,7 +31,7 @@ export async function packTree(
   sessions: SessionRunner,
   tree: OwnedTree,
   signal: AbortSignal,
-  packing: Packing = 'gzip',
+  packing: ArchiveMode = 'gzip',
   excluded?: string,
 ): Promise<Readable> {
   // Read the file flags before the first byte is sent, because an error during a download reaches the client without its message.
@@ -39,7 +39,7 @@ export async function packTree(
   const exclusion = excluded === undefined ? [] : ['--anchored', `--exclude=./${excluded}`];
   async function* read(): AsyncGenerator<Buffer> {
     if (flags !== undefined) yield packing === 'gzip' ? gzipSync(flags) : flags;
-    yield* readCommand(sessions, describePacking(tree, [...tarPrograms[packing], ...exclusion]), signal);
+    yield* streamCommandOutput(sessions, describePacking(tree, [...tarPrograms[packing], ...exclusion]), signal);
   }
   return Readable.from(read(), { objectMode: false });
 }
@@ -53,7 +53,7 @@ export async function* archiveTree(
   const flags = await readFlags(sessions, tree, signal);
   if (flags !== undefined) yield flags;
   // tar exits with 1 if a file changed or vanished while it was read.
-  yield* readCommand(sessions, { ...describePacking(tree, ['tar']), tolerated: [1] }, signal);
+  yield* streamCommandOutput(sessions, { ...describePacking(tree, ['tar']), tolerated: [1] }, signal);
 }
 
 function describePacking(tree: OwnedTree, program: readonly string[]): StreamedCommand {
@@ -62,7 +62,7 @@ function describePacking(tree: OwnedTree, program: readonly string[]): StreamedC
     ...[...program, '--create', '--file=-', '--sort=name', '--numeric-owner', '--sparse'],
     ...['--xattrs', '--xattrs-include=*', `--directory=${join(tree.directory, 'rootfs')}`, '.'],
   ];
-  return { ...asRootOf(tree, tar), doing: `packing ${tree.directory}` };
+  return { ...asContainerRoot(tree, tar), doing: `packing ${tree.directory}` };
 }
 
 /** Returns the tar entry that lists the immutable and append-only files, or undefined if there are none. */
@@ -72,10 +72,10 @@ async function readFlags(
   signal: AbortSignal,
 ): Promise<Buffer | undefined> {
   if (tree.isHostRoot !== true) return undefined;
-  const listing = asRootOf(tree, [diskProgram, 'list-flags', join(tree.directory, 'rootfs')]);
+  const listing = asContainerRoot(tree, [diskProgram, 'list-flags', join(tree.directory, 'rootfs')]);
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of readCommand(
+  for await (const chunk of streamCommandOutput(
     sessions,
     { ...listing, doing: `listing ${tree.directory}` },
     signal,
@@ -88,5 +88,5 @@ async function readFlags(
         'cannot pack the disk: it has too many immutable or append-only files',
       );
   }
-  return bytes === 0 ? undefined : encodeList(flagsKey, Buffer.concat(chunks));
+  return bytes === 0 ? undefined : encodeFileListTarEntry(fileFlagsHeaderKey, Buffer.concat(chunks));
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { PoolRef } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
-import { withDraft } from './tree-entries.ts';
-import { sharedIds } from './tree-owners.ts';
+import { withTemporaryEntry } from './tree-entries.ts';
+import { sharedVolumeIdMap } from './tree-owners.ts';
 import type { TreeDriver } from './trees.ts';
 
 interface Replacement {
@@ -30,8 +30,8 @@ export async function replaceTree(
   else if (keepAs === undefined || entries.includes(keepAs) || trees.areShared === true) {
     // On CephFS the volume's directory holds its snapshots, so it cannot be renamed without them.
     if (keepAs !== undefined && !entries.includes(keepAs))
-      await withDraft(deps, pool, { name: keepAs, entries }, signal, async (copy) => {
-        await trees.copy(directory, copy, sharedIds, signal);
+      await withTemporaryEntry(deps, pool, { name: keepAs, entries }, signal, async (copy) => {
+        await trees.copy(directory, copy, sharedVolumeIdMap, signal);
         await move(copy, join(volumesOf(pool), keepAs));
       });
     await files.exchange(draft, directory, signal);

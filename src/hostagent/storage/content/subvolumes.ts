@@ -8,10 +8,10 @@ import { createByteReader } from '../../../base/tar/byte-reader.ts';
 import { readExtensions } from '../../../base/tar/pax.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { type StreamedCommand, feedCommand } from '../../exec/stream-command.ts';
+import { type StreamedCommand, runWithStreamedInput } from '../../exec/stream-command.ts';
 import type { VolumeImage } from '../driver.ts';
-import { type OwnedTree, asRootOf } from './as-root-of.ts';
-import { encodeList, maxFlagBytes } from './flags-entry.ts';
+import { type OwnedTree, asContainerRoot } from './as-container-root.ts';
+import { encodeFileListTarEntry, maxFlagBytes } from './flags-entry.ts';
 
 /** The tar header key that holds the list in base64. Other programs, and earlier releases, ignore it. */
 const subvolumesKey = 'MUSTER.subvolumes';
@@ -41,7 +41,7 @@ while IFS= read -r -d '' name; do
 done >&2
 `;
 
-export function describeListingSubvolumes(directory: string): StreamedCommand {
+export function buildListSubvolumesCommand(directory: string): StreamedCommand {
   return { program: 'sh', args: ['-c', listScript, 'list', directory], doing: `listing ${directory}` };
 }
 
@@ -56,8 +56,8 @@ export async function recreateSubvolumes(
   const names = list.toString('latin1').slice(0, -1).split(/[\0/]/);
   if (names.some((name) => ['', '.', '..'].includes(name)))
     throw new HostError('NotSupported', 'reading a list of btrfs subvolumes: it has an invalid path');
-  const command = asRootOf(tree, ['bash', '-c', createScript, 'create', tree.directory]);
-  await feedCommand(
+  const command = asContainerRoot(tree, ['bash', '-c', createScript, 'create', tree.directory]);
+  await runWithStreamedInput(
     sessions,
     { ...command, doing: `creating subvolumes in ${tree.directory}` },
     () => Readable.from([list]),
@@ -80,7 +80,7 @@ export async function collectSubvolumes(chunks: AsyncIterable<Buffer>): Promise<
 
 /** Returns the entry that begins the tarball of a tree with subvolumes. */
 export function encodeSubvolumes(list: Buffer): Buffer | undefined {
-  return list.length === 0 ? undefined : encodeList(subvolumesKey, list);
+  return list.length === 0 ? undefined : encodeFileListTarEntry(subvolumesKey, list);
 }
 
 /** Reads the list from the first entry of a tarball that Muster has packed. Any other image has an empty one. */

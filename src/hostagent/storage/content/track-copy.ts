@@ -1,7 +1,7 @@
 import { createProgressMeter } from '../../../api/formats/progress.ts';
 import type { ReportProgress } from '../../jobs.ts';
-import { describeMeasuring } from '../../transfer/transfer-progress.ts';
-import { copyMs } from './copy-files.ts';
+import { buildMeasureSizeCommand } from '../../transfer/transfer-progress.ts';
+import { copyTimeoutMs } from './copy-files.ts';
 import type { TreeDriverDeps } from './trees.ts';
 
 const everyMs = 3_000;
@@ -17,8 +17,8 @@ export function trackCopy(
   const over = new AbortController();
   const describe = createProgressMeter(clock, 'copied');
   async function measure(directory: string): Promise<number> {
-    const { program, args } = describeMeasuring(directory);
-    return Number(await files.run(program, args, over.signal, copyMs));
+    const { program, args } = buildMeasureSizeCommand(directory);
+    return Number(await files.run(program, args, over.signal, copyTimeoutMs));
   }
   async function follow(): Promise<void> {
     describe({ doneBytes: 0 });

@@ -1,5 +1,5 @@
 import { readFile, readlink, stat } from 'node:fs/promises';
-import { type Amount, createProgressMeter } from '../../../api/formats/progress.ts';
+import { type ByteProgress, createProgressMeter } from '../../../api/formats/progress.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { ReportProgress } from '../../jobs.ts';
 
@@ -28,7 +28,7 @@ export function trackProgress(clock: Clock, file: string, report: ReportProgress
 }
 
 /** Reads the file offset from /proc. Commands are children of the broker, which is a child of this process. */
-async function readAmount(file: string): Promise<Amount | undefined> {
+async function readAmount(file: string): Promise<ByteProgress | undefined> {
   for (const broker of await childrenOf(`${process.pid}`)) {
     for (const pid of await childrenOf(broker)) {
       if ((await readlink(`/proc/${pid}/fd/0`).catch(() => '')) !== file) continue;

@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
 import { withRevert } from '../../exec/revert.ts';
 import type { PoolObservation, PoolRef, SnapshotRef } from '../driver.ts';
-import { volumesOf, type PoolFiles, type PoolPlace } from '../pool-files.ts';
+import { volumesOf, type PoolFiles, type PoolDirectoryContents } from '../pool-files.ts';
 import { isAbandoned, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
 // Volume names never start with a dot, and contain no "@", which separates a volume from its snapshot.
-export const draftPrefix = '.new-';
+export const temporaryEntryPrefix = '.new-';
 export const pendingRemovalPrefix = '.old-';
 export const imagePrefix = 'image@';
 const digestPrefix = 'sha256:';
@@ -27,7 +27,7 @@ export function parseSnapshot(name: string): SnapshotRef | undefined {
 }
 
 /** Classifies the entries of a pool by their names. */
-export function describeEntries(
+export function classifyPoolEntries(
   entries: readonly string[],
   volumeOf = volumeOfTransfer,
 ): Pick<PoolObservation, 'images' | 'inTransfer' | 'snapshots'> & { readonly volumes: readonly string[] } {
@@ -44,7 +44,7 @@ export function describeEntries(
 
 export function requireRenameFits(snapshots: readonly string[], volume: string, to: string): void {
   // A snapshot's name of the maximum length may be truncated, and then no longer matches if the volume name's length changes.
-  const capacity = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
+  const capacity = 255 - temporaryEntryPrefix.length - Math.max(0, to.length - volume.length);
   const long = snapshots.find((name) => name.length >= capacity);
   if (long !== undefined)
     throw new HostError(
@@ -70,16 +70,16 @@ export async function removeEntry(
 }
 
 /** Works under a temporary name, so that an entry with its final name is always complete. */
-export async function withDraft(
+export async function withTemporaryEntry(
   { beingMade, trees }: TreeDriver,
   pool: PoolRef,
   { name, entries }: { readonly name: string; readonly entries: readonly string[] },
   signal: AbortSignal,
   work: (draft: string) => Promise<void>,
 ): Promise<void> {
-  const draft = join(volumesOf(pool), `${draftPrefix}${name}`);
+  const draft = join(volumesOf(pool), `${temporaryEntryPrefix}${name}`);
   using _ = holdPath(beingMade, draft);
-  if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
+  if (entries.includes(`${temporaryEntryPrefix}${name}`)) await trees.remove(draft, signal);
   await withRevert(async (revert) => {
     // The cleanup has a short timeout, because it fails on a hung disk anyway. The directory is then removed as a leftover.
     revert.add(() => trees.remove(draft, AbortSignal.timeout(cleanupMs)));
@@ -112,7 +112,7 @@ export function findLeftovers(
   return entries
     .filter(
       (name) =>
-        (name.startsWith(draftPrefix) && trees.areShared !== true) ||
+        (name.startsWith(temporaryEntryPrefix) && trees.areShared !== true) ||
         name.startsWith(pendingRemovalPrefix) ||
         isAbandoned(name, clock.now()),
     )
@@ -121,13 +121,13 @@ export function findLeftovers(
 }
 
 /** Returns the volume that a temporary entry (of a transfer or an unfinished copy) belongs to, and is deleted with. */
-export function volumeOfPart({ trees }: TreeDriver, entry: string): string | undefined {
-  const isDraft = trees.areShared === true && entry.startsWith(draftPrefix);
-  return isDraft ? entry.slice(draftPrefix.length).split('@')[0] : volumeOfTransfer(entry);
+export function volumeOfTemporaryEntry({ trees }: TreeDriver, entry: string): string | undefined {
+  const isDraft = trees.areShared === true && entry.startsWith(temporaryEntryPrefix);
+  return isDraft ? entry.slice(temporaryEntryPrefix.length).split('@')[0] : volumeOfTransfer(entry);
 }
 
 /** Lists the pool. Throws if the location holds another pool, or is a mount point without its disk. */
-export async function inspectPool(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolPlace> {
+export async function inspectPool(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolDirectoryContents> {
   const place = await files.look(pool, signal);
   if (place.mark === pool.uid) return place;
   throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);

@@ -1,10 +1,10 @@
 import type { IdMap } from '../../id-map.ts';
-import type { Writers } from '../driver.ts';
-import type { IdBook } from '../id-book.ts';
+import type { VolumeWriters } from '../driver.ts';
+import type { IdRangeAllocator } from '../id-book.ts';
 import type { UnpackTools } from './unpack-image.ts';
 
 /** The interface of a backend that stores each volume and snapshot as a directory. */
-export interface Trees {
+export interface DirectoryTreeBackend {
   /** Whether copies are instant. If so, an image is unpacked once and volumes are copied from it. */
   readonly areCopiedAtOnce: boolean;
   /** Other members use the pool too. An unfinished directory may be theirs, so it is removed only with its volume. */
@@ -21,7 +21,7 @@ export interface Trees {
    */
   copy(from: string, directory: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Like `copy`, for a backend that does most of the work without pausing the writers. */
-  capture?(from: string, directory: string, ids: IdMap, writers: Writers, signal: AbortSignal): Promise<void>;
+  capture?(from: string, directory: string, ids: IdMap, writers: VolumeWriters, signal: AbortSignal): Promise<void>;
   /** Returns the bytes that the tree shares with no other. Absent if trees share nothing. */
   measureOwn?(directory: string, signal: AbortSignal): Promise<number>;
   /** Succeeds if the directory does not exist. */
@@ -35,9 +35,9 @@ export interface Trees {
 }
 
 export interface TreeDriverDeps extends UnpackTools {
-  readonly trees: Trees;
+  readonly trees: DirectoryTreeBackend;
   readonly idMap: IdMap;
-  readonly ids: IdBook;
+  readonly ids: IdRangeAllocator;
 }
 
 export interface TreeDriver extends TreeDriverDeps {

@@ -3,27 +3,27 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { streamStallMs } from '../../../api/storage/disk-work.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { createDeadline, renewWithEach } from '../../../base/deadline.ts';
+import { createDeadline, renewDeadlinePerChunk } from '../../../base/deadline.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { limitMemory } from '../../exec/limit-memory.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { readCommand } from '../../exec/stream-command.ts';
+import { streamCommandOutput } from '../../exec/stream-command.ts';
 import type { IdMap } from '../../id-map.ts';
 import type { ReportProgress } from '../../jobs.ts';
-import { diskProgram, showAs, withIds } from '../disk-program.ts';
+import { diskProgram, withIdmappedMount, inUserNamespace } from '../disk-program.ts';
 import type { ImageCompression, VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { asRootOf } from './as-root-of.ts';
+import { asContainerRoot } from './as-container-root.ts';
 import {
   extractArchive,
-  findLoss,
-  reportingLosses,
-  reportingSquashfsLosses,
+  findDataLossError,
+  failOnTarDataLoss,
+  failOnSquashfsDataLoss,
   tarOptions,
 } from './extract-archive.ts';
 import { trackProgress } from './track-progress.ts';
-import { addAllPrivileges, type Allowance } from './tree-rights.ts';
+import { addAllPrivileges, type PrivilegeLimit } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
@@ -57,7 +57,7 @@ export interface UnpackTarget {
   readonly ids: IdMap;
   /** The on-disk owner of the container's root's files. */
   readonly storedAs: number;
-  readonly allowance: Allowance;
+  readonly allowance: PrivilegeLimit;
 }
 
 /** Leaves `rootfs/` in the directory, and nothing else: metadata and templates belong to the image. */
@@ -91,9 +91,9 @@ export async function unpackImage(
   const unpack = { ...buildUnpackCommand(image, directory, ids), timeoutMs: unpackTimeoutMs };
   try {
     using _ = trackProgress(clock, image.path, report);
-    await commands.run(showAs(unpack, directory, { base: storedAs }, ids), signal);
+    await commands.run(withIdmappedMount(unpack, directory, { base: storedAs }, ids), signal);
   } catch (error) {
-    const loss = findLoss(error);
+    const loss = findDataLossError(error);
     if (loss === undefined) throw error;
     await unpackAgain(tools, image, target, loss, signal);
   }
@@ -130,24 +130,24 @@ async function unpackAgain(
   await files.run(diskProgram, ['give', dir, `${storedAs}`], signal);
   const directory = isBare ? join(dir, 'rootfs') : dir;
   if (compression === 'squashfs') {
-    const command = limitMemory(asRootOf(tree, unsquash(directory, leftOutOf(image))));
+    const command = limitMemory(asContainerRoot(tree, unsquash(directory, leftOutOf(image))));
     await commands
       .run({ ...command, input: { kind: 'file', path }, timeoutMs: unpackTimeoutMs }, signal)
       .catch((error: unknown) => {
-        throw findLoss(error) ?? error;
+        throw findDataLossError(error) ?? error;
       });
     return;
   }
   const words = compression === 'none' ? ['cat'] : [compression, '--decompress', '--stdout'];
-  const decompressing = { ...limitMemory(withIds(ids, words)), doing: `unpacking ${path}` };
+  const decompressing = { ...limitMemory(inUserNamespace(ids, words)), doing: `unpacking ${path}` };
   using stall = createDeadline(clock, streamStallMs, `unpacking ${path}`, signal);
   const archive = async function* (until: AbortSignal): AsyncGenerator<Buffer> {
     const unread = new AbortController();
     const file = createReadStream(path).on('error', (error) => unread.abort(error));
     try {
-      yield* renewWithEach(
+      yield* renewDeadlinePerChunk(
         stall,
-        readCommand(sessions, decompressing, AbortSignal.any([until, unread.signal]), file),
+        streamCommandOutput(sessions, decompressing, AbortSignal.any([until, unread.signal]), file),
       );
     } finally {
       file.destroy();
@@ -167,9 +167,9 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
   const unpack =
     compression === 'squashfs'
       ? unsquash(target, leftOutOf(image))
-      : reportingLosses(['tar', ...tarOptions(target), ...decompress[compression], ...exclusionsOf(image)]);
+      : failOnTarDataLoss(['tar', ...tarOptions(target), ...decompress[compression], ...exclusionsOf(image)]);
   return limitMemory({
-    ...withIds(idMap, unpack),
+    ...inUserNamespace(idMap, unpack),
     // Opened outside the namespace, in which the member's image store is not readable.
     input: { kind: 'file', path },
   });
@@ -188,7 +188,7 @@ function exclusionsOf(image: VolumeImage): readonly string[] {
 
 /** unsquashfs has to seek, so it reopens its input through /proc, which any process with the descriptor may do. */
 function unsquash(directory: string, leftOut: readonly string[]): readonly string[] {
-  return reportingSquashfsLosses([
+  return failOnSquashfsDataLoss([
     'unsquashfs',
     ...['-no-progress', '-quiet', '-force', '-dest', directory],
     // By default it uses all CPUs and 512 MB of memory.

@@ -4,7 +4,7 @@ import { stallTimeoutMs } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
+import { fileSystemSizeForDiskFile, type DiskSpace } from '../file-system-size-for-disk-file.ts';
 
 /**
  * Limits how much an image may unpack to, based on the disk's size. The limit has a margin, so that the export of a full disk
@@ -16,7 +16,7 @@ export function withUnpackLimit<T extends { readonly kind: string; readonly imag
 ): T {
   const { image } = origin;
   if (image === undefined || size === undefined || image.isOfOneHost === true) return origin;
-  return { ...origin, image: { ...image, maxBytes: spaceForDisk(size) } };
+  return { ...origin, image: { ...image, maxBytes: fileSystemSizeForDiskFile(size) } };
 }
 
 /** Runs `unpack` under the file system's own quota, where it has one. The disk of a VM is checked before it is converted. */
@@ -37,7 +37,7 @@ export async function unpackWithinLimit(
 const measureScript = 'du -sxB1 -- "$0" && find "$0" -maxdepth 1 -name root.img -type f -printf "%s\\n"';
 
 /** Returns a refusal if a cached image, or its clone, exceeds the limit. The cache was filled under another disk's limit. */
-export async function findExcess(
+export async function findUnpackLimitError(
   files: Pick<PoolFiles, 'run'>,
   directory: string,
   { maxBytes }: VolumeImage,

@@ -1,23 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { IdMap } from '../../id-map.ts';
-import type { OwnedTree } from '../content/as-root-of.ts';
-import { auditTree } from '../content/audit-tree.ts';
+import type { OwnedTree } from '../content/as-container-root.ts';
+import { scanCopyRequirements } from '../content/scan-copy-requirements.ts';
 import {
   copyChanges,
   copyFiles,
-  copyMs,
-  copyState,
+  copyTimeoutMs,
+  copyFilesBesideRootfs,
   flushFiles,
   precopyFiles,
 } from '../content/copy-files.ts';
 import { extractTree } from '../content/extract-archive.ts';
 import { archiveTree } from '../content/pack-tree.ts';
-import type { TreeNeeds } from '../content/tree-needs.ts';
-import { setTreeOwner, readOwned, workerOf } from '../content/tree-owners.ts';
-import { allowanceOf, addWritePrivileges, addReadPrivileges, rightsFor } from '../content/tree-rights.ts';
+import type { TreeCopyRequirements } from '../content/tree-copy-requirements.ts';
+import { setTreeOwner, readTreeOwnership, fileAccessIdMapOf } from '../content/tree-owners.ts';
+import { privilegeLimitOf, addWritePrivileges, addReadPrivileges, copyPrivilegesFor } from '../content/tree-rights.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import { diskProgram } from '../disk-program.ts';
-import type { Writers } from '../driver.ts';
+import type { VolumeWriters } from '../driver.ts';
 
 type CopyDeps = Omit<TreeDriverDeps, 'trees'>;
 
@@ -31,7 +31,7 @@ interface Copy {
 interface Survey {
   readonly from: OwnedTree;
   readonly to: OwnedTree;
-  readonly needs: TreeNeeds;
+  readonly needs: TreeCopyRequirements;
 }
 
 /** See `Trees.copy`. */
@@ -44,7 +44,7 @@ export async function copyTree(deps: CopyDeps, copy: Copy, signal: AbortSignal):
 export async function captureTree(
   deps: CopyDeps,
   copy: Copy,
-  writers: Writers,
+  writers: VolumeWriters,
   signal: AbortSignal,
 ): Promise<void> {
   const { commands, files } = deps;
@@ -54,7 +54,7 @@ export async function captureTree(
     if (!last.needs.needsArchive && isDeepStrictEqual(first?.to, last.to))
       return copyChanges(commands, last, signal);
     // The tree has gained a file that the first pass had no way to copy.
-    if (first !== undefined) await files.run(diskProgram, ['remove', copy.directory], signal, copyMs);
+    if (first !== undefined) await files.run(diskProgram, ['remove', copy.directory], signal, copyTimeoutMs);
     await copyAll(deps, copy, last, signal);
   };
   await writers.pause(finish, { isAtomic: false });
@@ -77,10 +77,10 @@ async function survey(
   { from: origin, directory, own }: Copy,
   signal: AbortSignal,
 ): Promise<Survey> {
-  const from = await readOwned(deps, origin, signal);
-  const needs = await auditTree(deps.files, from, signal);
-  const draft = { directory, owner: own.base, storedAs: own.base, ids: workerOf(own, deps.idMap) };
-  return { from, needs, to: addWritePrivileges(draft, needs, allowanceOf(own, own.base === 0)) };
+  const from = await readTreeOwnership(deps, origin, signal);
+  const needs = await scanCopyRequirements(deps.files, from, signal);
+  const draft = { directory, owner: own.base, storedAs: own.base, ids: fileAccessIdMapOf(own, deps.idMap) };
+  return { from, needs, to: addWritePrivileges(draft, needs, privilegeLimitOf(own, own.base === 0)) };
 }
 
 async function copyAll(
@@ -91,10 +91,10 @@ async function copyAll(
 ): Promise<void> {
   await files.run(diskProgram, ['project', directory], signal);
   if (replaced === undefined || needs.needsArchive) await setTreeOwner(files, own, directory, signal);
-  else await files.run(diskProgram, ['reuse', from.directory, replaced, directory], signal, copyMs);
+  else await files.run(diskProgram, ['reuse', from.directory, replaced, directory], signal, copyTimeoutMs);
   if (needs.needsArchive) {
-    const source = addReadPrivileges(from, rightsFor(needs));
+    const source = addReadPrivileges(from, copyPrivilegesFor(needs));
     await extractTree(sessions, to, (until) => archiveTree(sessions, source, until), signal);
-    await copyState(commands, { from, to }, signal);
+    await copyFilesBesideRootfs(commands, { from, to }, signal);
   } else await copyFiles(commands, { from, to }, signal);
 }

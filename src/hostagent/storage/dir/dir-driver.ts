@@ -6,7 +6,7 @@ import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
-import type { TreeDriverDeps, Trees } from '../content/trees.ts';
+import type { TreeDriverDeps, DirectoryTreeBackend } from '../content/trees.ts';
 import { isWithin } from '../../../api/instance/device-paths.ts';
 import { captureTree, copyTree } from './copy-tree.ts';
 
@@ -22,7 +22,7 @@ const noProject =
 
 /** Plain directories: each volume and each snapshot is a full copy, stored with its container's shifted IDs. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {
-  // The `Trees` methods get only a path, so each driver call first records here whether its pool sets `optionalQuotas`.
+  // The `DirectoryTreeBackend` methods get only a path, so each driver call first records here whether its pool sets `optionalQuotas`.
   const isOptionalIn = new Map<string, boolean>();
   const note = (pool: PoolRef): PoolRef => {
     isOptionalIn.set(pool.source, pool.settings?.dir?.optionalQuotas === true);
@@ -48,12 +48,12 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   };
 }
 
-function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string) => boolean): Trees {
+function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string) => boolean): DirectoryTreeBackend {
   const { files } = deps;
-  const make: Trees['make'] = async (directory, signal) => {
+  const make: DirectoryTreeBackend['make'] = async (directory, signal) => {
     await files.run(diskProgram, ['project', directory], signal);
   };
-  const limit: Trees['limit'] = async (directory, sizeBytes, signal) => {
+  const limit: DirectoryTreeBackend['limit'] = async (directory, sizeBytes, signal) => {
     // The kernel treats 0 as no limit.
     const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
     const answer = (await files.run(diskProgram, ['limit', directory, `${bytes}`], signal)).trim();

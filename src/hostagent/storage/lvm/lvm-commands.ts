@@ -5,7 +5,7 @@ import type { PoolFiles } from '../pool-files.ts';
 import { parseReport, type Row } from './lvm-report.ts';
 
 /** The volume group of one pool, for one call. */
-export interface Group {
+export interface VolumeGroupContext {
   readonly pool: PoolRef;
   readonly name: string;
   /** Muster created the group, instead of taking it over. */
@@ -33,7 +33,7 @@ exit
 `;
 
 /** Describes the pool's volume group. A new group's name is a hash of UID and source, because members may share a kernel. */
-export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
+export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): VolumeGroupContext {
   const { uid, source, settings } = pool;
   const { provisioning, thinPool = 'muster' } = settings?.lvm ?? {};
   const digest = sha256Hex(`${uid} ${source}`);
@@ -50,8 +50,8 @@ export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSign
 }
 
 /** Returns no rows if the group does not exist. */
-export async function report(
-  { files, name, signal, uuid }: Group,
+export async function runLvmReport(
+  { files, name, signal, uuid }: VolumeGroupContext,
   command: 'lvs' | 'pvs' | 'vgs',
   fields: string,
   volume?: string,
@@ -82,8 +82,8 @@ export async function report(
 }
 
 /** The command is never killed, not even when musterd exits, because it may have suspended a running instance's disk. */
-export async function change(
-  { files, pool, signal, uuid }: Group,
+export async function runLvmChange(
+  { files, pool, signal, uuid }: VolumeGroupContext,
   ...args: readonly string[]
 ): Promise<void> {
   signal.throwIfAborted();

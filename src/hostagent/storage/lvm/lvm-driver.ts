@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { isHostError, HostError } from '../../exec/host-error.ts';
-import type { BlockDevices, DiskListing, PoolStep, Disk } from '../block/block-devices.ts';
+import type { BlockDevices, DiskListing, PoolLifecycleAction, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
-import { RecentListings } from '../block/recent-listings.ts';
+import { PoolListingCache } from '../block/pool-listing-cache.ts';
 import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
-import type { MountedTools } from '../mounted/pool-work.ts';
+import type { MountedTools } from '../mounted/pool-call-context.ts';
 import { growFile, classifyPoolSource } from '../backing-store.ts';
-import { change, describeGroup, report, type Group } from './lvm-commands.ts';
+import { runLvmChange, describeGroup, runLvmReport, type VolumeGroupContext } from './lvm-commands.ts';
 import { createPool, deletePool, openPool } from './lvm-pool.ts';
 import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
 import {
@@ -32,7 +32,7 @@ const maxMetadataBytes = 15 * 1024 ** 3;
 
 /** A pool is a volume group, and each disk a logical volume in it. */
 export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): StorageDriver {
-  const at = (pool: PoolRef, signal: AbortSignal): Group => describeGroup(deps.files, pool, signal);
+  const at = (pool: PoolRef, signal: AbortSignal): VolumeGroupContext => describeGroup(deps.files, pool, signal);
   const isThin = ({ settings }: PoolRef): boolean => settings?.lvm?.provisioning !== 'Thick';
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
@@ -88,9 +88,9 @@ function withoutLvm<T>(answer: T): (error: unknown) => T {
   };
 }
 
-async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<DiskListing> {
-  const rows = await report(group, 'lvs', listed);
-  const [first] = rows.length > 0 ? rows : await report(group, 'vgs', 'vg_tags');
+async function list(group: VolumeGroupContext, scratchInUse: ReadonlySet<string>): Promise<DiskListing> {
+  const rows = await runLvmReport(group, 'lvs', listed);
+  const [first] = rows.length > 0 ? rows : await runLvmReport(group, 'vgs', 'vg_tags');
   const mark = readTag(first?.['vg_tags'], poolTag);
   if (mark === undefined) return { disks: [] };
   const { suspended, scratch } = findLeftovers(group, rows, scratchInUse);
@@ -102,7 +102,7 @@ async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<Di
 }
 
 /** LVM's listing waits for running changes, so a volume that it shows as suspended was left by a killed LVM command. */
-function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
+function findLeftovers({ pool }: VolumeGroupContext, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
   return {
     suspended: readDisks(
       pool.uid,
@@ -114,7 +114,7 @@ function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: Read
   };
 }
 
-async function apply(group: Group, step: PoolStep, scratchInUse: ReadonlySet<string>): Promise<void> {
+async function apply(group: VolumeGroupContext, step: PoolLifecycleAction, scratchInUse: ReadonlySet<string>): Promise<void> {
   switch (step.action) {
     case 'createPool':
       return createPool(group, step.sizeBytes);
@@ -125,28 +125,28 @@ async function apply(group: Group, step: PoolStep, scratchInUse: ReadonlySet<str
     case 'deletePool':
       return deletePool(group).catch(withoutLvm(undefined));
     case 'removeLeftovers': {
-      const { suspended, scratch } = findLeftovers(group, await report(group, 'lvs', listed), scratchInUse);
-      for (const { id } of suspended) await change(group, 'lvchange', '--refresh', `${group.name}/${id}`);
+      const { suspended, scratch } = findLeftovers(group, await runLvmReport(group, 'lvs', listed), scratchInUse);
+      for (const { id } of suspended) await runLvmChange(group, 'lvchange', '--refresh', `${group.name}/${id}`);
       for (const id of scratch) await removeVolume(group, id);
     }
   }
 }
 
-async function measure(group: Group): Promise<PoolUsage> {
-  const disks = await report(group, 'pvs', 'pv_name,vg_size,vg_free,vg_missing_pv_count');
+async function measure(group: VolumeGroupContext): Promise<PoolUsage> {
+  const disks = await runLvmReport(group, 'pvs', 'pv_name,vg_size,vg_free,vg_missing_pv_count');
   const { name, thinPool } = group;
   if (thinPool === undefined) return readUsage(disks, undefined);
   const fields = 'lv_size,data_percent,metadata_percent,lv_health_status,lv_active_locally';
-  const [thin] = await report(group, 'lvs', fields, thinPool);
+  const [thin] = await runLvmReport(group, 'lvs', fields, thinPool);
   if (thin?.['lv_active_locally'] === '1') return readUsage(disks, thin);
   // The thin pool is activated, because only the kernel knows its usage.
-  await change(group, 'lvchange', '--activate=y', `${name}/${thinPool}`);
-  return readUsage(disks, (await report(group, 'lvs', fields, thinPool))[0]);
+  await runLvmChange(group, 'lvchange', '--activate=y', `${name}/${thinPool}`);
+  return readUsage(disks, (await runLvmReport(group, 'lvs', fields, thinPool))[0]);
 }
 
 /** Adds the effect of each change to the recent listing of its pool. */
 function withRecentListings(devices: BlockDevices, clock: Clock): BlockDevices {
-  const listings = new RecentListings<DiskListing>(clock);
+  const listings = new PoolListingCache<DiskListing>(clock);
   const add = (listing: DiskListing, disk: Disk): DiskListing => ({
     ...listing,
     disks: [...listing.disks, disk],
@@ -178,33 +178,33 @@ function withRecentListings(devices: BlockDevices, clock: Clock): BlockDevices {
 }
 
 /** Each step checks the current state, so an interrupted attempt is resumed. Disks that an operator added are left alone. */
-async function growGroup(group: Group, sizeBytes: number): Promise<void> {
+async function growGroup(group: VolumeGroupContext, sizeBytes: number): Promise<void> {
   const { files, isOwn, name, pool, signal, thinPool } = group;
   if (!isOwn || classifyPoolSource(pool.source) !== 'file') return;
   await growFile(files, pool, sizeBytes, signal);
   const { device } = await readOwnDisk(group);
-  await change(group, 'pvresize', device);
+  await runLvmChange(group, 'pvresize', device);
   if (thinPool === undefined) return;
   await growMetadata(group, thinPool);
   if ((await readOwnDisk(group)).freeBytes > 0)
-    await change(group, 'lvextend', `${name}/${thinPool}`, device);
+    await runLvmChange(group, 'lvextend', `${name}/${thinPool}`, device);
 }
 
 /** Grows the thin pool's metadata. This must precede growing the data, which takes all remaining space. */
-async function growMetadata(group: Group, thinPool: string): Promise<void> {
+async function growMetadata(group: VolumeGroupContext, thinPool: string): Promise<void> {
   const { device, freeBytes } = await readOwnDisk(group);
-  const [thin] = await report(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
+  const [thin] = await runLvmReport(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
   const read = (field: string): number => Number(thin?.[field]);
   const chunks = (read('lv_size') + freeBytes) / read('chunk_size');
   const lacking = Math.min(chunks * metadataBytesPerChunk, maxMetadataBytes) - read('lv_metadata_size');
   const moreBytes = Math.ceil(lacking / read('vg_extent_size')) * read('vg_extent_size');
   // Twice the space is needed, because LVM keeps a spare metadata volume of the same size.
   if (moreBytes > 0 && 2 * moreBytes <= freeBytes)
-    await change(group, 'lvextend', `--poolmetadatasize=+${moreBytes}b`, `${group.name}/${thinPool}`, device);
+    await runLvmChange(group, 'lvextend', `--poolmetadatasize=+${moreBytes}b`, `${group.name}/${thinPool}`, device);
 }
 
-async function readOwnDisk(group: Group): Promise<{ readonly device: string; readonly freeBytes: number }> {
-  const rows = await report(group, 'pvs', 'pv_name,pv_uuid,pv_free');
+async function readOwnDisk(group: VolumeGroupContext): Promise<{ readonly device: string; readonly freeBytes: number }> {
+  const rows = await runLvmReport(group, 'pvs', 'pv_name,pv_uuid,pv_free');
   const { pv_name: device, pv_free: free } = rows.find((row) => row['pv_uuid'] === group.uuid) ?? {};
   if (device !== undefined) return { device, freeBytes: Number(free) };
   throw new HostError(

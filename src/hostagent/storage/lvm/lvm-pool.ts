@@ -1,15 +1,15 @@
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import {
-  blankDisk,
+  zeroDiskHeader,
   chooseFileSize,
-  identify,
+  readBlkidTags,
   classifyPoolSource,
-  occupied,
+  diskInUseError,
   requireBlank,
 } from '../backing-store.ts';
-import { change, report, type Group } from './lvm-commands.ts';
-import { madeTag, parseReport, poolTag, readTag } from './lvm-report.ts';
+import { runLvmChange, runLvmReport, type VolumeGroupContext } from './lvm-commands.ts';
+import { managedThinPoolTag, parseReport, poolTag, readTag } from './lvm-report.ts';
 
 const diskMs = 60_000;
 
@@ -27,9 +27,9 @@ losetup --noheadings --output NAME --associated "$1" | xargs -r losetup --detach
 `;
 
 /** The tag is added last, so a group that has it is ready. */
-export async function createPool(group: Group, sizeBytes: number | undefined): Promise<void> {
+export async function createPool(group: VolumeGroupContext, sizeBytes: number | undefined): Promise<void> {
   const { name, pool } = group;
-  const [found] = await report(group, 'vgs', 'vg_tags');
+  const [found] = await runLvmReport(group, 'vgs', 'vg_tags');
   const mark = readTag(found?.['vg_tags'], poolTag);
   if (mark === pool.uid) return;
   const doing = `using volume group ${name} for pool ${pool.name}`;
@@ -43,21 +43,21 @@ export async function createPool(group: Group, sizeBytes: number | undefined): P
     );
   // Makes writes to a full thin pool fail at once. By default they would hang for a minute first.
   if (group.thinPool !== undefined && (await ensureThinPool(group, group.thinPool)))
-    await change(group, 'lvchange', '--errorwhenfull=y', `${name}/${group.thinPool}`);
-  await change(group, 'vgchange', '--addtag', poolTag + pool.uid, name);
+    await runLvmChange(group, 'lvchange', '--errorwhenfull=y', `${name}/${group.thinPool}`);
+  await runLvmChange(group, 'vgchange', '--addtag', poolTag + pool.uid, name);
 }
 
-async function createGroup(group: Group, sizeBytes: number | undefined): Promise<void> {
+async function createGroup(group: VolumeGroupContext, sizeBytes: number | undefined): Promise<void> {
   const isBegun = await isOurs(group);
   if (!isBegun) await prepareGround(group, sizeBytes);
   const { source } = group.pool;
   const device = classifyPoolSource(source) === 'file' ? await script(group, attachScript, source) : source;
-  if (!isBegun) await change(group, 'pvcreate', '--norestorefile', '--uuid', group.uuid, device);
-  if ((await report(group, 'vgs', 'vg_name')).length === 0)
-    await change(group, 'vgcreate', group.name, device);
+  if (!isBegun) await runLvmChange(group, 'pvcreate', '--norestorefile', '--uuid', group.uuid, device);
+  if ((await runLvmReport(group, 'vgs', 'vg_name')).length === 0)
+    await runLvmChange(group, 'vgcreate', group.name, device);
 }
 
-async function prepareGround(group: Group, sizeBytes: number | undefined): Promise<void> {
+async function prepareGround(group: VolumeGroupContext, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = group;
   if (classifyPoolSource(pool.source) === 'disk') return requireBlank(files, pool, signal);
   if (classifyPoolSource(pool.source) === 'folder') {
@@ -69,25 +69,25 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
   }
   const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
   if ((await script(group, makeFileScript, pool.source, `${size}`)) !== '')
-    throw occupied(pool, 'the file already exists');
+    throw diskInUseError(pool, 'the file already exists');
 }
 
 /** Returns whether Muster created the thin pool and it still queues writes when it is full. */
-async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> {
+async function ensureThinPool(group: VolumeGroupContext, thinPool: string): Promise<boolean> {
   const { name, pool } = group;
-  const [found] = await report(group, 'lvs', 'segtype,lv_tags,lv_when_full', thinPool);
+  const [found] = await runLvmReport(group, 'lvs', 'segtype,lv_tags,lv_when_full', thinPool);
   if (found?.['segtype'] === 'thin-pool')
-    return readTag(found['lv_tags'], madeTag) === pool.uid && found['lv_when_full'] !== 'error';
+    return readTag(found['lv_tags'], managedThinPoolTag) === pool.uid && found['lv_when_full'] !== 'error';
   if (found !== undefined)
     throw new HostError(
       'InUse',
       `using ${name}/${thinPool} for pool ${pool.name}: it is not a thin pool; choose another in lvm.thinPool`,
     );
   const metadataSize = pool.settings?.lvm?.metadataSize;
-  await change(
+  await runLvmChange(
     group,
     ...['lvcreate', '--yes', '--type=thin-pool', '--zero=y', '--extents=100%FREE', '--name', thinPool, name],
-    ...['--addtag', madeTag + pool.uid],
+    ...['--addtag', managedThinPoolTag + pool.uid],
     ...(metadataSize === undefined
       ? []
       : [`--poolmetadatasize=${Math.ceil(parseBytes(metadataSize) / 1024)}k`]),
@@ -96,24 +96,24 @@ async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> 
 }
 
 /** Only a loop file needs attaching. LVM finds disks by itself. */
-export async function openPool(group: Group): Promise<void> {
+export async function openPool(group: VolumeGroupContext): Promise<void> {
   const { source } = group.pool;
   if (group.isOwn && classifyPoolSource(source) === 'file' && (await isOurs(group)))
     await script(group, attachScript, source);
 }
 
 /** Removes only what was created for the pool, and nothing that still contains volumes of others. */
-export async function deletePool(group: Group): Promise<void> {
+export async function deletePool(group: VolumeGroupContext): Promise<void> {
   const { name, pool } = group;
-  const [found] = await report(group, 'vgs', 'vg_tags');
+  const [found] = await runLvmReport(group, 'vgs', 'vg_tags');
   const mark = readTag(found?.['vg_tags'], poolTag);
   if (mark !== undefined && mark !== pool.uid) return;
-  const rows = await report(group, 'lvs', 'lv_name,lv_tags,pool_lv');
-  const made = rows.find((row) => readTag(row['lv_tags'], madeTag) === pool.uid)?.['lv_name'];
+  const rows = await runLvmReport(group, 'lvs', 'lv_name,lv_tags,pool_lv');
+  const made = rows.find((row) => readTag(row['lv_tags'], managedThinPoolTag) === pool.uid)?.['lv_name'];
   if (!group.isOwn) {
-    if (mark !== undefined) await change(group, 'vgchange', '--deltag', poolTag + pool.uid, name);
+    if (mark !== undefined) await runLvmChange(group, 'vgchange', '--deltag', poolTag + pool.uid, name);
     if (made !== undefined && !rows.some((row) => row['pool_lv'] === made))
-      await change(group, 'lvremove', '--yes', `${name}/${made}`);
+      await runLvmChange(group, 'lvremove', '--yes', `${name}/${made}`);
     return;
   }
   const others = rows.map((row) => row['lv_name']).filter((volume) => volume !== made);
@@ -122,11 +122,11 @@ export async function deletePool(group: Group): Promise<void> {
       'InUse',
       `deleting pool ${pool.name}: Muster did not create ${others.slice(0, 5).join(', ')} in ${name}`,
     );
-  if (found !== undefined) await change(group, 'vgremove', '--yes', '--force', name);
+  if (found !== undefined) await runLvmChange(group, 'vgremove', '--yes', '--force', name);
   await freeGround(group);
 }
 
-async function freeGround(group: Group): Promise<void> {
+async function freeGround(group: VolumeGroupContext): Promise<void> {
   const { files, pool, signal, uuid } = group;
   const ask = ['pvs', '--reportformat=json', '-o', 'pv_name,vg_name', '-S', `pv_uuid="${uuid}"`];
   // Asks LVM for the device, whose name may have changed since a reboot, and checks that no group uses it.
@@ -139,17 +139,17 @@ async function freeGround(group: Group): Promise<void> {
       'InUse',
       `deleting pool ${pool.name}: ${pool.source} belongs to volume group ${user} now`,
     );
-  if (classifyPoolSource(pool.source) === 'disk') await blankDisk(files, device, signal);
+  if (classifyPoolSource(pool.source) === 'disk') await zeroDiskHeader(files, device, signal);
   else if (await isOurs(group)) await script(group, removeFileScript, pool.source);
 }
 
-async function isOurs({ files, pool, signal, uuid }: Group): Promise<boolean> {
+async function isOurs({ files, pool, signal, uuid }: VolumeGroupContext): Promise<boolean> {
   return (
     classifyPoolSource(pool.source) !== 'folder' &&
-    (await identify(files, pool.source, signal)).get('UUID') === uuid
+    (await readBlkidTags(files, pool.source, signal)).get('UUID') === uuid
   );
 }
 
-async function script({ files, signal }: Group, text: string, ...args: readonly string[]): Promise<string> {
+async function script({ files, signal }: VolumeGroupContext, text: string, ...args: readonly string[]): Promise<string> {
   return (await files.run('sh', ['-c', text, 'disk', ...args], signal, diskMs)).trim();
 }

@@ -7,7 +7,7 @@ export type Row = Readonly<Partial<Record<string, string>>>;
 /** The tag of a volume group, followed by the UID of its pool. */
 export const poolTag = 'muster.pool=';
 /** The tag of a thin pool that Muster created, followed by the UID of the pool that it was created for. */
-export const madeTag = 'muster.made=';
+export const managedThinPoolTag = 'muster.made=';
 /** The tag of a snapshot that exists only while a thick volume is copied. */
 export const scratchTag = 'muster.scratch';
 

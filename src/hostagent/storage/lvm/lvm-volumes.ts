@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { HostError } from '../../exec/host-error.ts';
-import type { Disk, Cloning } from '../block/block-devices.ts';
+import type { Disk, CloneOptions } from '../block/block-devices.ts';
 import { requireIdle } from '../block/require-idle.ts';
-import { type DiskUsage, unshared } from '../disk-usage.ts';
+import { type DiskUsage, exclusiveDiskUsage } from '../disk-usage.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { change, report, type Group } from './lvm-commands.ts';
+import { runLvmChange, runLvmReport, type VolumeGroupContext } from './lvm-commands.ts';
 import { scratchTag, tagDisk } from './lvm-report.ts';
 
 const copyMs = 60 * 60_000;
@@ -24,7 +24,7 @@ dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync --
 const rawCopyScript = 'exec dd if="$1" of="$2" bs=4M iflag=direct oflag=direct conv=fsync status=none';
 const slowestBytesPerMs = 10_000;
 
-export async function createVolume(group: Group, name: string, sizeBytes: number): Promise<Disk> {
+export async function createVolume(group: VolumeGroupContext, name: string, sizeBytes: number): Promise<Disk> {
   const place =
     group.thinPool === undefined
       ? [`--size=${sizeBytes}b`, '--wipesignatures=n', group.name]
@@ -32,7 +32,7 @@ export async function createVolume(group: Group, name: string, sizeBytes: number
   return add(group, name, ['--ignoreactivationskip', ...place]);
 }
 
-export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk> {
+export function cloneThin(group: VolumeGroupContext, from: Disk, name: string): Promise<Disk> {
   return add(group, name, ['--snapshot', pathOf(group, from.id)]);
 }
 
@@ -41,11 +41,11 @@ export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk>
  * with its origin.
  */
 export async function cloneThick(
-  group: Group,
+  group: VolumeGroupContext,
   from: Disk,
   name: string,
   inUse: Set<string>,
-  how?: Cloning,
+  how?: CloneOptions,
 ): Promise<Disk> {
   const { bytes } = await readSize(group, from);
   const isRaw = isRawDisk(name);
@@ -59,7 +59,7 @@ export async function cloneThick(
   await activate(group, from);
   // Errors are ignored, because the volume may have been mounted in the meantime.
   if (!wasActive) undo.defer(() => deactivate(withoutCancellation, from).catch(() => undefined));
-  await change(
+  await runLvmChange(
     group,
     'lvcreate',
     '--yes',
@@ -82,9 +82,9 @@ export async function cloneThick(
   return disk;
 }
 
-export function renameVolume(group: Group, disk: Disk, name: string): Promise<void> {
+export function renameVolume(group: VolumeGroupContext, disk: Disk, name: string): Promise<void> {
   const { uid } = group.pool;
-  return change(
+  return runLvmChange(
     group,
     'lvchange',
     '--deltag',
@@ -95,52 +95,52 @@ export function renameVolume(group: Group, disk: Disk, name: string): Promise<vo
   );
 }
 
-export async function resizeVolume(group: Group, disk: Disk, sizeBytes: number): Promise<void> {
+export async function resizeVolume(group: VolumeGroupContext, disk: Disk, sizeBytes: number): Promise<void> {
   const { bytes, extentBytes } = await readSize(group, disk);
   const wanted = Math.ceil(sizeBytes / extentBytes) * extentBytes;
   if (wanted !== bytes)
-    await change(group, 'lvresize', '--yes', '--force', `--size=${wanted}b`, pathOf(group, disk.id));
+    await runLvmChange(group, 'lvresize', '--yes', '--force', `--size=${wanted}b`, pathOf(group, disk.id));
 }
 
-export function removeVolume(group: Group, id: string): Promise<void> {
-  return change(group, 'lvremove', '--yes', pathOf(group, id));
+export function removeVolume(group: VolumeGroupContext, id: string): Promise<void> {
+  return runLvmChange(group, 'lvremove', '--yes', pathOf(group, id));
 }
 
 /** Returns the volume's device. */
-export async function activate(group: Group, { id }: Disk): Promise<string> {
+export async function activate(group: VolumeGroupContext, { id }: Disk): Promise<string> {
   const device = deviceOf(group, id);
   if (!existsSync(device))
-    await change(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
+    await runLvmChange(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
   return device;
 }
 
 /** The kernel reports the usage of a thin volume only while it is active, and does not say what it shares. */
-export async function measureDisk(group: Group, disk: Disk): Promise<DiskUsage> {
+export async function measureDisk(group: VolumeGroupContext, disk: Disk): Promise<DiskUsage> {
   const isInactive = group.thinPool !== undefined && !existsSync(deviceOf(group, disk.id));
   if (isInactive) await activate(group, disk);
-  const [row] = await report(group, 'lvs', 'lv_size,data_percent', disk.id);
+  const [row] = await runLvmReport(group, 'lvs', 'lv_size,data_percent', disk.id);
   if (isInactive) await deactivate(group, disk);
   const sizeBytes = Number(row?.['lv_size']);
-  if (group.thinPool === undefined) return unshared(sizeBytes);
+  if (group.thinPool === undefined) return exclusiveDiskUsage(sizeBytes);
   return { totalBytes: Math.round((sizeBytes * Number(row?.['data_percent'])) / 100), ownBytes: 0 };
 }
 
-export async function requireUnused(group: Group, { id, name }: Disk): Promise<void> {
+export async function requireUnused(group: VolumeGroupContext, { id, name }: Disk): Promise<void> {
   const device = deviceOf(group, id);
   if (existsSync(device)) await requireIdle(group, name, device);
 }
 
-export async function deactivate(group: Group, disk: Disk): Promise<void> {
+export async function deactivate(group: VolumeGroupContext, disk: Disk): Promise<void> {
   const { id } = disk;
   if (!existsSync(deviceOf(group, id))) return;
   await requireUnused(group, disk);
-  await change(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
+  await runLvmChange(group, 'lvchange', '--yes', '--activate=n', pathOf(group, id));
 }
 
-async function add(group: Group, name: string, args: readonly string[]): Promise<Disk> {
+async function add(group: VolumeGroupContext, name: string, args: readonly string[]): Promise<Disk> {
   // The udev rule in Muster's package recognizes a raw disk by the `_raw` suffix.
   const id = chooseId() + (isRawDisk(name) ? '_raw' : '');
-  await change(
+  await runLvmChange(
     group,
     'lvcreate',
     '--yes',
@@ -155,10 +155,10 @@ async function add(group: Group, name: string, args: readonly string[]): Promise
 }
 
 export async function readSize(
-  group: Group,
+  group: VolumeGroupContext,
   { id, name }: Disk,
 ): Promise<{ readonly bytes: number; readonly extentBytes: number }> {
-  const [row] = await report(group, 'lvs', 'lv_size,vg_extent_size', id);
+  const [row] = await runLvmReport(group, 'lvs', 'lv_size,vg_extent_size', id);
   if (row === undefined)
     throw new HostError('NotFound', `looking for ${name}: it is not in pool ${group.pool.name}`);
   return { bytes: Number(row['lv_size']), extentBytes: Number(row['vg_extent_size']) };
@@ -168,10 +168,10 @@ function chooseId(): string {
   return `muster_${randomBytes(8).toString('hex')}`;
 }
 
-export function pathOf({ name }: Group, id: string): string {
+export function pathOf({ name }: VolumeGroupContext, id: string): string {
   return `${name}/${id}`;
 }
 
-function deviceOf({ name }: Group, id: string): string {
+function deviceOf({ name }: VolumeGroupContext, id: string): string {
   return `/dev/mapper/${name.replaceAll('-', '--')}-${id}`;
 }

@@ -4,8 +4,8 @@ import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { readCommandLines } from '../../exec/stream-command.ts';
 import type { Disk } from '../block/block-devices.ts';
-import type { ChangedRange } from '../tracked-snapshot.ts';
-import { report, type Group } from './lvm-commands.ts';
+import type { ChangedRange } from '../change-tracked-snapshot.ts';
+import { runLvmReport, type VolumeGroupContext } from './lvm-commands.ts';
 
 // A thin pool has one metadata snapshot. The marker shows that an existing one is Muster's, and was left by a killed run.
 const dumpScript = `
@@ -29,12 +29,12 @@ const sectorBytes = 512;
  * even if that snapshot is gone, and records the time.
  */
 export async function* listThinMappings(
-  group: Group,
+  group: VolumeGroupContext,
   sessions: SessionRunner,
   snapshot: Disk,
 ): AsyncGenerator<ChangedRange> {
   const { isOwn, name, signal, thinPool = '', uuid } = group;
-  const [row] = await report(group, 'lvs', 'thin_id', snapshot.id);
+  const [row] = await runLvmReport(group, 'lvs', 'thin_id', snapshot.id);
   const device = [name, thinPool].map((part) => part.replaceAll('-', '--')).join('-');
   const args = [
     '-c',

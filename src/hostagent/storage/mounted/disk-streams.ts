@@ -1,12 +1,12 @@
 import type { StreamedCommand } from '../../exec/stream-command.ts';
-import type { Reception, TransferCall } from '../../transfer/volume-transfer.ts';
+import type { ReceiveVolumeRequest, TransferCall } from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import type { PoolRef } from '../driver.ts';
 
 export type StreamCall = Extract<TransferCall, { kind: 'stream' }>;
 
 /** One part of a volume's transfer: a snapshot, or the volume itself. */
-export type StreamPart = Pick<Reception, 'bases' | 'source' | 'tag' | 'volume'> &
+export type StreamPart = Pick<ReceiveVolumeRequest, 'bases' | 'source' | 'tag' | 'volume'> &
   Pick<StreamCall, 'snapshot'>;
 
 /**
@@ -20,7 +20,7 @@ export function formatWithRawDisk({ format }: DiskStreams): string {
 /** A backend's native stream format for a disk or its changes. */
 export interface DiskStreams {
   readonly format: string;
-  /** The sent state is kept as a disk: see `nameSent`. */
+  /** The sent state is kept as a disk: see `nameSentBaseCopy`. */
   describeSending(pool: PoolRef, disk: Disk, call: StreamCall, signal: AbortSignal): Promise<StreamedCommand>;
   /** Receives a stream as a new disk called `name`. The stream may be incremental to a disk that arrived earlier. */
   receive(pool: PoolRef, name: string, part: StreamPart, signal: AbortSignal): Promise<Disk>;

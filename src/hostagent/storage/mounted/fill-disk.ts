@@ -1,35 +1,35 @@
 import { join } from 'node:path';
 import { isHostError, HostError } from '../../exec/host-error.ts';
-import { feedCommand, readCommand } from '../../exec/stream-command.ts';
+import { runWithStreamedInput, streamCommandOutput } from '../../exec/stream-command.ts';
 import { maxIds, roundIdCount } from '../../id-map.ts';
-import { describeReceivingBlocks, describeSendingBlocks } from '../../transfer/sync-blocks.ts';
+import { buildReceiveBlocksCommand, buildSendBlocksCommand } from '../../transfer/sync-blocks.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { copyMs } from '../content/copy-files.ts';
+import { copyTimeoutMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
-import { setTreeOwner, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
-import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
+import { setTreeOwner, readIds, readRecordedIdMap, sharedVolumeIdMap, fileAccessIdMapOf } from '../content/tree-owners.ts';
+import { exceedsDefaultPrivileges, type PrivilegeLimit } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { unpackImage } from '../content/unpack-image.ts';
-import { findExcess, unpackWithinLimit } from '../content/unpack-limit.ts';
+import { findUnpackLimitError, unpackWithinLimit } from '../content/unpack-limit.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { roundRawBytes, findRawDevice } from '../raw/raw-device.ts';
 import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
-import { spaceBesideDisk, type DiskSpace } from '../space-for-disk.ts';
-import { nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
-import { clone, discard, withVolumeLock, withDraft } from './drafts.ts';
-import { flushMs, mount } from './mounts.ts';
+import { fileSystemSizeForRawDisk, type DiskSpace } from '../file-system-size-for-disk-file.ts';
+import { nameUnpackScratchDisk, nameReplacementDisk, volumeOrImageOfDisk } from './disk-names.ts';
+import { clone, removeDiskIfExists, withVolumeLock, withTemporaryDisk } from './drafts.ts';
+import { flushTimeoutMs, mount } from './mounts.ts';
 import {
   findDisk,
   directoryOf,
-  look,
+  listPoolDisks,
   withoutCancellation,
   requireDisk,
-  type PoolWork,
-  type ExclusiveWork,
-} from './pool-work.ts';
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 
 /** The fields have the same meaning as in `VolumeSpec`. */
-export interface Shape {
+export interface VolumeShape {
   readonly isShared?: boolean;
   readonly idCount?: number | undefined;
   readonly sizeBytes?: number | undefined;
@@ -50,10 +50,10 @@ exec find "$1/rootfs" -mindepth 1 -maxdepth 1 ! -name ${machineDiskFile} -exec c
 `;
 
 export async function fillDisk(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   name: string,
   from: VolumeOrigin,
-  wanted: Shape,
+  wanted: VolumeShape,
 ): Promise<Disk> {
   const shape = { ...wanted, disk: wanted.disk && ((await canHoldRawDisks(turn)) ? wanted.disk : undefined) };
   if (from.kind === 'nothing') return unpack(turn, name, undefined, shape);
@@ -62,7 +62,7 @@ export async function fillDisk(
     if (kept === undefined) return unpack(turn, name, from.image, shape);
     const disk = await clone(turn, kept, name);
     if (from.image.maxBytes !== undefined) {
-      const excess = await findExcess(turn.files, await mount(turn, disk), from.image, turn.signal);
+      const excess = await findUnpackLimitError(turn.files, await mount(turn, disk), from.image, turn.signal);
       if (excess !== undefined) throw excess;
     } else if (disk.raw !== undefined) {
       await mount(turn, disk);
@@ -71,21 +71,21 @@ export async function fillDisk(
     return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
-  const disk = await clone(turn, findDisk(turn, nameSuccessor(origin)) ?? requireDisk(turn, origin), name);
+  const disk = await clone(turn, findDisk(turn, nameReplacementDisk(origin)) ?? requireDisk(turn, origin), name);
   return (await isMarkedAs(turn, from.volume, shape)) ? disk : markOwner(turn, disk, shape);
 }
 
 /** Whether the volume, and so its snapshots and clones, has the wanted owner. False if that is unknown without mounting it. */
-async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }: Shape): Promise<boolean> {
+async function isMarkedAs(work: PoolCallContext, volume: string, { isShared, idCount }: VolumeShape): Promise<boolean> {
   // An empty mount point is owned by root too, so only another owner proves that the mounted volume is marked.
   if (isShared === true || idCount !== undefined) return false;
-  const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedIds);
-  return base !== sharedIds.base;
+  const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedVolumeIdMap);
+  return base !== sharedVolumeIdMap.base;
 }
 
 /** Creates an empty file system that is mounted, and accessible only to root. */
-export async function createEmpty(
-  work: PoolWork,
+export async function createEmptyFileSystem(
+  work: PoolCallContext,
   name: string,
   sizeBytes: number | undefined,
 ): Promise<Disk> {
@@ -94,42 +94,42 @@ export async function createEmpty(
   return disk;
 }
 
-/** Like `createEmpty`, with a blank raw disk. */
-export async function createRaw(work: PoolWork, name: string, space: DiskSpace): Promise<Disk> {
-  return addRawDisk(work, await createEmpty(work, name, spaceBesideDisk(space)), space.diskBytes);
+/** Like `createEmptyFileSystem`, with a blank raw disk. */
+export async function createFileSystemWithRawDisk(work: PoolCallContext, name: string, space: DiskSpace): Promise<Disk> {
+  return addRawDisk(work, await createEmptyFileSystem(work, name, fileSystemSizeForRawDisk(space)), space.diskBytes);
 }
 
 /**
  * Sets the owner of the volume's directory, which records its type: root for a volume that containers share, and any other
  * owner for a volume that gets its own ID range on the host where it is attached.
  */
-export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
+export async function markOwner(work: PoolCallContext, disk: Disk, shape: VolumeShape): Promise<Disk> {
   const directory = await mount(work, disk);
   // A clone with fewer IDs than its origin would lose file owners.
   const count = Math.max(
     roundIdCount(shape.idCount),
-    (await readMark(work.files, directory, work.signal)).count,
+    (await readRecordedIdMap(work.files, directory, work.signal)).count,
   );
   await setTreeOwner(
     work.files,
-    shape.isShared === true ? sharedIds : { ...work.idMap, count },
+    shape.isShared === true ? sharedVolumeIdMap : { ...work.idMap, count },
     directory,
     work.signal,
   );
   // Unlike umount, sync reports when writes have failed because the thin pool is full.
-  await work.files.run('sync', ['-f', '--', directory], work.signal, flushMs);
+  await work.files.run('sync', ['-f', '--', directory], work.signal, flushTimeoutMs);
   return disk;
 }
 
-export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boolean): Allowance {
+export function privilegeLimitOfVolume({ isShared, idCount }: VolumeShape, isPrivileged: boolean): PrivilegeLimit {
   return { idCount: isShared === true ? maxIds : roundIdCount(idCount), isPrivileged };
 }
 
 /** Throws if an image's disk is larger than the volume's size allows, because the excess would escape the quota. */
 function requireCounted(
-  { fileSystems: { capacity }, pool }: PoolWork,
+  { fileSystems: { capacity }, pool }: PoolCallContext,
   diskBytes: number,
-  shape: Shape,
+  shape: VolumeShape,
 ): void {
   if (capacity.kind === 'quotas' || shape.sizeBytes === undefined) return;
   const maxBytes = Math.max(capacity.choose(pool, shape.sizeBytes), capacity.choose(pool));
@@ -137,23 +137,23 @@ function requireCounted(
 }
 
 async function unpack(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   name: string,
   image: VolumeImage | undefined,
-  shape: Shape,
+  shape: VolumeShape,
 ): Promise<Disk> {
   const { disk: space } = shape;
   if (space === undefined) return unpackFiles(turn, name, image, shape);
-  if (image === undefined) return markOwner(turn, await createRaw(turn, name, space), shape);
+  if (image === undefined) return markOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
   // The programs that read a tenant's image are confined to a file system, and never get a device.
-  const scratch = nameScratch(turn.pool, subjectOf(name));
-  await discard(turn, scratch);
+  const scratch = nameUnpackScratchDisk(turn.pool, volumeOrImageOfDisk(name));
+  await removeDiskIfExists(turn, scratch);
   let disk: Disk;
   try {
     await unpackFiles(turn, scratch, image, shape);
     const { diskBytes, spareBytes } = await measureDiskFile(turn, directoryOf(turn, scratch));
     requireCounted(turn, diskBytes, shape);
-    disk = await createRaw(turn, name, {
+    disk = await createFileSystemWithRawDisk(turn, name, {
       diskBytes,
       spareBytes: Math.max(spareBytes, space.spareBytes ?? 0),
     });
@@ -161,12 +161,12 @@ async function unpack(
     await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
   } catch (error) {
     // If this fails, the scratch disk is removed later as a leftover.
-    await look(withoutCancellation(turn))
-      .then((now) => discard(now, scratch))
+    await listPoolDisks(withoutCancellation(turn))
+      .then((now) => removeDiskIfExists(now, scratch))
       .catch(() => undefined);
     throw error;
   }
-  await discard(await look(turn), scratch);
+  await removeDiskIfExists(await listPoolDisks(turn), scratch);
   // Zeroing a thick volume takes long, so it is done in this job and not at the first start.
   if (disk.raw !== undefined && !turn.fileSystems.areClonedAtOnce(turn.pool))
     await growRawDisk(turn, disk.raw, space.diskBytes);
@@ -174,19 +174,19 @@ async function unpack(
 }
 
 async function unpackFiles(
-  work: PoolWork,
+  work: PoolCallContext,
   name: string,
   image: VolumeImage | undefined,
-  shape: Shape,
+  shape: VolumeShape,
 ): Promise<Disk> {
   const { files, idMap, signal, report } = work;
-  const disk = await createEmpty(work, name, shape.sizeBytes);
+  const disk = await createEmptyFileSystem(work, name, shape.sizeBytes);
   const directory = directoryOf(work, name);
   if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${directory}/rootfs`], signal);
   else {
-    const allowance = allowanceOfShape(shape, shape.isShared === true && image.isTrusted === true);
+    const allowance = privilegeLimitOfVolume(shape, shape.isShared === true && image.isTrusted === true);
     const { capacity } = work.fileSystems;
-    const target = { directory, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
+    const target = { directory, ids: fileAccessIdMapOf(sharedVolumeIdMap, idMap), storedAs: 0, allowance };
     const fill = (): Promise<void> => unpackImage(work, image, target, report, signal);
     // A file system of fixed size limits the unpacking without a quota.
     if (capacity.kind === 'sizes') await fill();
@@ -198,7 +198,7 @@ async function unpackFiles(
 /**
  * Returns the cached disk of an image that volumes are cloned from, or undefined if this volume should be unpacked directly.
  */
-async function findKept(turn: ExclusiveWork, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
+async function findKept(turn: LockedVolumeContext, from: ImageOrigin, shape: VolumeShape): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
   const isRaw = shape.disk !== undefined;
   const { fileSystems, pool } = turn;
@@ -220,17 +220,17 @@ async function findKept(turn: ExclusiveWork, from: ImageOrigin, shape: Shape): P
     return await withVolumeLock(turn, name, (own) => keep(own, name, from.image, isRaw));
   } catch (error) {
     // Another member may have cached the image first.
-    const other = findDisk(await look(turn), name);
+    const other = findDisk(await listPoolDisks(turn), name);
     if (other !== undefined) return (other.raw !== undefined) === isRaw ? other : undefined;
     if (moreBytes > 0 && isHostError(error, 'NoSpace')) return undefined;
     // All tenants get clones of a cached image, so an image that needs more privileges is unpacked for each volume.
-    if (isHostError(error, 'NotSupported') && exceedsUsual(allowanceOfShape(shape, false))) return undefined;
+    if (isHostError(error, 'NotSupported') && exceedsDefaultPrivileges(privilegeLimitOfVolume(shape, false))) return undefined;
     throw error;
   }
 }
 
 async function keep(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   name: string,
   image: VolumeImage,
   isRaw: boolean,
@@ -238,15 +238,15 @@ async function keep(
   const found = findDisk(turn, name);
   if (found === undefined || (isRaw && found.raw === undefined)) {
     const shape = isRaw ? { disk: { diskBytes: 0 } } : {};
-    await withDraft(turn, name, (draft) => unpack(turn, draft, image, shape));
+    await withTemporaryDisk(turn, name, (draft) => unpack(turn, draft, image, shape));
   }
-  const kept = requireDisk(await look(turn), name);
+  const kept = requireDisk(await listPoolDisks(turn), name);
   return (kept.raw !== undefined) === isRaw ? kept : undefined;
 }
 
 /** Returns the length of the disk file in a volume's directory, and the space that the other files take. */
-async function measureDiskFile({ files, signal }: PoolWork, directory: string): Promise<Required<DiskSpace>> {
-  const output = await files.run('sh', ['-c', measureScript, 'measure', directory], signal, copyMs);
+async function measureDiskFile({ files, signal }: PoolCallContext, directory: string): Promise<Required<DiskSpace>> {
+  const output = await files.run('sh', ['-c', measureScript, 'measure', directory], signal, copyTimeoutMs);
   const [spareBytes = 0, diskBytes] = output.trim().split('\n').map(Number);
   if (diskBytes !== undefined) return { diskBytes, spareBytes };
   throw new HostError(
@@ -256,14 +256,14 @@ async function measureDiskFile({ files, signal }: PoolWork, directory: string): 
 }
 
 /** Copies an unused volume whose disk is a file into one with a new raw disk. Both are given by their directories. */
-async function copyToRawDisk(work: PoolWork, from: string, to: string): Promise<void> {
+async function copyToRawDisk(work: PoolCallContext, from: string, to: string): Promise<void> {
   const { files, sessions, signal } = work;
   const device = await findRawDevice(join(to, 'rootfs'));
-  await feedCommand(
+  await runWithStreamedInput(
     sessions,
-    describeReceivingBlocks({ directory: to, storedAs: 0 }, device, true),
-    (output, until) => readCommand(sessions, describeSendingBlocks(from), until, output),
+    buildReceiveBlocksCommand({ directory: to, storedAs: 0 }, device, true),
+    (output, until) => streamCommandOutput(sessions, buildSendBlocksCommand(from), until, output),
     signal,
   );
-  await files.run('sh', ['-c', copyScript, 'copy', from, to], signal, copyMs);
+  await files.run('sh', ['-c', copyScript, 'copy', from, to], signal, copyTimeoutMs);
 }

@@ -9,18 +9,18 @@ import { setTreeOwner } from '../content/tree-owners.ts';
 import { type PoolRef, type StorageDriver, type StorageStep, noWriters } from '../driver.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
 import { exposeRawDevice } from '../raw/raw-device.ts';
-import { withVolumeLock, withVolumeLockOnly } from './drafts.ts';
+import { withVolumeLock, withVolumeLockNoRecovery } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import {
   directoryOf,
-  look,
+  listPoolDisks,
   requireDisk,
   type MountedTools,
-  type PoolWork,
-  type ExclusiveWork,
-} from './pool-work.ts';
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 import { receiveDisk } from './receive-disk.ts';
-import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
+import { findArchivePrivileges, packDisk, sendDisk } from './send-disk.ts';
 import { ensureSpace } from './sizes.ts';
 import { measureVolume, releaseSpace } from './space.ts';
 import { findTracker, openTrackedDisk } from './track-disk.ts';
@@ -35,12 +35,12 @@ export type MountedDriver = Required<
 /** Each volume and each snapshot is a file system. When mounted, it has the same layout as a volume's directory on btrfs. */
 export function createMountedDriver({ name, defaultSource, ...given }: MountedDriverDeps): MountedDriver {
   const tools = { ...given, fileSystems: withRawDisks(given.fileSystems) };
-  const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {
+  const known: Pick<PoolCallContext, 'attached' | 'readers' | 'turns'> = {
     attached: new Map(),
     readers: new Map(),
     turns: new KeyedMutex(),
   };
-  const begin = (pool: PoolRef, signal: AbortSignal, report: ReportProgress = () => undefined): PoolWork => ({
+  const begin = (pool: PoolRef, signal: AbortSignal, report: ReportProgress = () => undefined): PoolCallContext => ({
     ...tools,
     ...known,
     pool,
@@ -53,22 +53,22 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
     observe: (pool, signal, freshness) => observePool(begin(pool, signal), freshness),
     measure: (pool, signal) => tools.fileSystems.measure(pool, signal),
     measureVolume: (pool, volume, signal) =>
-      withVolumeLockOnly(begin(pool, signal), volume, (turn) => measureVolume(turn, volume)),
+      withVolumeLockNoRecovery(begin(pool, signal), volume, (turn) => measureVolume(turn, volume)),
     apply: (pool, step, signal, report) => applyStep(begin(pool, signal, report), step),
     send: (pool, sending, signal) => sendDisk(begin(pool, signal), sending),
     receive: (pool, reception, signal, report) =>
       withVolumeLock(begin(pool, signal, report), reception.volume, (turn) => receiveDisk(turn, reception)),
     async pack(pool, snapshot, signal, packing) {
-      const work = await look(begin(pool, signal));
+      const work = await listPoolDisks(begin(pool, signal));
       requireDisk(work, nameSnapshot(snapshot));
-      const rights = await findPackingRights(work, snapshot);
+      const rights = await findArchivePrivileges(work, snapshot);
       return Readable.from(packDisk(work, snapshot, rights, packing), { objectMode: false });
     },
     openTracked: (pool, snapshot, signal) => openTrackedDisk(begin(pool, signal), snapshot),
     dropBaseline: async (pool, volume, baseline, signal) =>
-      findTracker(await look(begin(pool, signal)), volume)?.drop?.(baseline),
+      findTracker(await listPoolDisks(begin(pool, signal)), volume)?.drop?.(baseline),
     join: (pool, volume, signal) =>
-      withVolumeLockOnly(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
+      withVolumeLockNoRecovery(begin(pool, signal), volume, (turn) => joinVolume(turn, volume)),
     async ensureSpace(pool, volume, wanted, signal) {
       const work = begin(pool, signal);
       const capacity = JSON.stringify(wanted);
@@ -80,7 +80,7 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
   };
 }
 
-function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
+function applyStep(work: PoolCallContext, step: StorageStep): Promise<void> {
   if (step.action === 'createPool' || step.action === 'openPool')
     return work.fileSystems.apply(work.pool, step, work.signal);
   if (step.action === 'closePool') return closePool(work);
@@ -93,7 +93,7 @@ function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
 
 /** NFS and thick LVM copy for a long time after they have fixed the content, and the writers need not wait for that. */
 async function capture(
-  work: PoolWork,
+  work: PoolCallContext,
   step: Extract<StorageStep, { action: 'createSnapshot' }>,
 ): Promise<void> {
   let done = Promise.resolve();
@@ -107,7 +107,7 @@ async function capture(
 }
 
 /** Opens a volume's raw disk on the target of a live move. The file system is not mapped, because the source has it mounted. */
-async function joinVolume(turn: ExclusiveWork, volume: string): Promise<string> {
+async function joinVolume(turn: LockedVolumeContext, volume: string): Promise<string> {
   const { files, fileSystems, ids, pool, signal } = turn;
   const { raw } = requireDisk(turn, volume);
   if (raw === undefined || fileSystems.join === undefined)

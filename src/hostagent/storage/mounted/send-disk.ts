@@ -6,41 +6,41 @@ import { describeFile } from '../../../base/tar/entry.ts';
 import { formatHeaders } from '../../../base/tar/format-headers.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
-import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
+import { streamCommandOutput, type StreamedCommand } from '../../exec/stream-command.ts';
 import { answerFilesCall } from '../../transfer/send-tree.ts';
-import { findDiskScript, readFoundDisk, blocksProgram } from '../../transfer/sync-blocks.ts';
-import { nameSent } from '../../transfer/transfer-entries.ts';
+import { findDiskScript, parseFindDiskOutput, blocksProgram } from '../../transfer/sync-blocks.ts';
+import { nameSentBaseCopy } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
-import { auditTree } from '../content/audit-tree.ts';
+import { scanCopyRequirements } from '../content/scan-copy-requirements.ts';
 import { packTree } from '../content/pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
-import type { Rights } from '../content/tree-needs.ts';
-import { readOwned } from '../content/tree-owners.ts';
-import { addReadPrivileges, rightsFor } from '../content/tree-rights.ts';
+import type { CopyPrivileges } from '../content/tree-copy-requirements.ts';
+import { readTreeOwnership } from '../content/tree-owners.ts';
+import { addReadPrivileges, copyPrivilegesFor } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
-import type { Packing, Sending, SnapshotRef } from '../driver.ts';
+import type { ArchiveMode, SendVolumeRequest, SnapshotRef } from '../driver.ts';
 import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
-import { subjectOf } from './disk-names.ts';
+import { volumeOrImageOfDisk } from './disk-names.ts';
 import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
-import { discard, withVolumeLock, withVolumeLockOnly } from './drafts.ts';
-import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
+import { removeDiskIfExists, withVolumeLock, withVolumeLockNoRecovery } from './drafts.ts';
+import { flush, listMounted, mountWithLocalIdMap, unmount } from './mounts.ts';
 import {
   directoryOf,
   withoutCancellation,
   requireDisk,
-  type PoolWork,
-  type ExclusiveWork,
-} from './pool-work.ts';
-import { readShape } from './sizes.ts';
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
+import { measureVolumeShape } from './sizes.ts';
 
 /** Sends the volume as files, which every driver can receive, or as the backend's native stream. */
-export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending): AsyncGenerator<Buffer> {
+export async function* sendDisk(work: PoolCallContext, { volume, call, input }: SendVolumeRequest): AsyncGenerator<Buffer> {
   const { sessions, signal } = work;
   if (call.kind === 'end') return dropSent(work, volume, call.tag);
   const snapshot = call.kind === 'offer' ? undefined : call.snapshot;
   const name = snapshot === undefined ? volume : nameSnapshot({ volume, snapshot });
   if (call.kind === 'stream') {
-    yield* readCommand(sessions, await describeStream(work, name, call), signal);
+    yield* streamCommandOutput(sessions, await describeStream(work, name, call), signal);
     return;
   }
   await using read = await mountForReading(work, name);
@@ -49,33 +49,33 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
 }
 
 /** Returns the privileges that packing needs. Separate from `packDisk`, whose errors reach the client without their message. */
-export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): Promise<Rights> {
+export async function findArchivePrivileges(work: PoolCallContext, snapshot: SnapshotRef): Promise<CopyPrivileges> {
   await using read = await mountForReading(work, nameSnapshot(snapshot));
-  return rightsFor(
-    await auditTree(work.files, await readOwned(work, read.directory, work.signal), work.signal),
+  return copyPrivilegesFor(
+    await scanCopyRequirements(work.files, await readTreeOwnership(work, read.directory, work.signal), work.signal),
   );
 }
 
 export async function* packDisk(
-  work: PoolWork,
+  work: PoolCallContext,
   snapshot: SnapshotRef,
-  rights: Rights,
-  packing: Packing | undefined,
+  rights: CopyPrivileges,
+  packing: ArchiveMode | undefined,
 ): AsyncGenerator<Buffer> {
   await using read = await mountForReading(work, nameSnapshot(snapshot));
-  const tree = addReadPrivileges(await readOwned(work, read.directory, work.signal), rights);
+  const tree = addReadPrivileges(await readTreeOwnership(work, read.directory, work.signal), rights);
   const device = await findRawDevice(join(read.directory, 'rootfs'));
   const files = await packTree(work.sessions, tree, work.signal, packing, device && machineDiskFile);
   if (device !== undefined) yield* packRawDisk(work.sessions, device, packing ?? 'gzip', work.signal);
   yield* files;
 }
 
-function describeStream(work: PoolWork, name: string, call: StreamCall): Promise<StreamedCommand> {
+function describeStream(work: PoolCallContext, name: string, call: StreamCall): Promise<StreamedCommand> {
   const { fileSystems, pool, signal } = work;
   const { streams } = fileSystems;
   if (streams === undefined)
     throw new HostError('NotSupported', `sending ${name}: pool ${pool.name} does not support streams`);
-  return withVolumeLock(work, subjectOf(name), async (turn) => {
+  return withVolumeLock(work, volumeOrImageOfDisk(name), async (turn) => {
     await flush(turn, name);
     const disk = requireDisk(turn, name);
     const sent = call.isRaw === true ? disk.raw : disk;
@@ -84,25 +84,25 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
   });
 }
 
-async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {
+async function dropSent(work: PoolCallContext, volume: string, tag: string): Promise<void> {
   if (work.fileSystems.streams === undefined) return;
   // Not cancellable: the receiver waits only briefly for this cleanup, and a skipped one would waste space for a day.
   await withVolumeLock(withoutCancellation(work), volume, async (turn) => {
     for (const { name } of turn.disks)
-      if ((ownerOfRawDisk(name) ?? name).startsWith(nameSent(volume, tag))) await discard(turn, name);
+      if ((ownerOfRawDisk(name) ?? name).startsWith(nameSentBaseCopy(volume, tag))) await removeDiskIfExists(turn, name);
   });
 }
 
-async function makeOffer(turn: ExclusiveWork, volume: string): Promise<VolumeOffer> {
+async function makeOffer(turn: LockedVolumeContext, volume: string): Promise<VolumeOffer> {
   const snapshots = turn.disks
     .flatMap(({ name }) => parseSnapshot(name) ?? [])
     .filter((one) => one.volume === volume);
-  const { disk, ...shape } = await readShape(turn, requireDisk(turn, volume));
+  const { disk, ...shape } = await measureVolumeShape(turn, requireDisk(turn, volume));
   const search = ['-c', findDiskScript, 'offer', directoryOf(turn, volume)];
   return {
     ...shape,
     ...(disk === undefined
-      ? readFoundDisk(await turn.files.run('sh', search, turn.signal))
+      ? parseFindDiskOutput(await turn.files.run('sh', search, turn.signal))
       : { hasDisk: true, rawBytes: disk.diskBytes }),
     snapshots: snapshots.map(({ snapshot }) => snapshot),
     hasState: true,
@@ -111,7 +111,7 @@ async function makeOffer(turn: ExclusiveWork, volume: string): Promise<VolumeOff
 }
 
 /** Streams keep the layout, so a volume whose snapshots mix raw disks and files is sent as files. */
-function chooseFormat(turn: ExclusiveWork, names: readonly string[]): string | undefined {
+function chooseFormat(turn: LockedVolumeContext, names: readonly string[]): string | undefined {
   const { streams } = turn.fileSystems;
   const rawCount = names.filter((name) => requireDisk(turn, name).raw !== undefined).length;
   if (streams === undefined || rawCount === 0) return streams?.format;
@@ -120,9 +120,9 @@ function chooseFormat(turn: ExclusiveWork, names: readonly string[]): string | u
 
 /** Mounts a disk for reading. If it was not mounted before, it is unmounted when its last reader is done. */
 export function mountForReading(
-  work: PoolWork,
+  work: PoolCallContext,
   name: string,
-): Promise<AsyncDisposable & { readonly directory: string; readonly turn: ExclusiveWork }> {
+): Promise<AsyncDisposable & { readonly directory: string; readonly turn: LockedVolumeContext }> {
   const { attached, readers } = work;
   const directory = directoryOf(work, name);
   async function releaseDisk(): Promise<void> {
@@ -130,14 +130,14 @@ export function mountForReading(
     if (others > 0) readers.set(directory, others);
     else readers.delete(directory);
     // Errors are ignored, because the read is complete. A remaining mount is removed as a leftover, or with its volume.
-    await withVolumeLockOnly(withoutCancellation(work), subjectOf(name), async (turn) => {
+    await withVolumeLockNoRecovery(withoutCancellation(work), volumeOrImageOfDisk(name), async (turn) => {
       if (!readers.has(directory) && !attached.has(directory)) await unmount(turn, name);
     }).catch(() => undefined);
   }
-  return withVolumeLock(work, subjectOf(name), async (turn) => {
+  return withVolumeLock(work, volumeOrImageOfDisk(name), async (turn) => {
     const isInUse =
-      name === subjectOf(name) && !readers.has(directory) && (await listMounted(turn)).has(name);
-    await mountAsOwn(turn, requireDisk(turn, name));
+      name === volumeOrImageOfDisk(name) && !readers.has(directory) && (await listMounted(turn)).has(name);
+    await mountWithLocalIdMap(turn, requireDisk(turn, name));
     if (!isInUse) readers.set(directory, (readers.get(directory) ?? 0) + 1);
     return { directory, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : releaseDisk };
   });
@@ -147,11 +147,11 @@ export function mountForReading(
 function packRawDisk(
   sessions: SessionRunner,
   device: string,
-  packing: Packing,
+  packing: ArchiveMode,
   signal: AbortSignal,
 ): AsyncIterable<Buffer> {
   const run = (verb: string, input?: Readable): AsyncIterable<Buffer> =>
-    readCommand(
+    streamCommandOutput(
       sessions,
       { program: blocksProgram, args: [verb, device], doing: `packing ${device}` },
       signal,

@@ -1,23 +1,23 @@
 import { HostError } from '../../exec/host-error.ts';
-import { planKeepingBase } from '../../transfer/transfer-entries.ts';
-import type { PoolStep } from '../block/block-devices.ts';
-import { growDiskIn, refuseShrinking } from '../content/grow-disk.ts';
+import { planIncrementalBaseRename } from '../../transfer/transfer-entries.ts';
+import type { PoolLifecycleAction } from '../block/block-devices.ts';
+import { growDiskInDirectory, refuseShrinking } from '../content/grow-disk.ts';
 import { nameImage, nameSnapshot, parseSnapshot, requireRenameFits } from '../content/tree-entries.ts';
 import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { nameRawDisk, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { growRawDisk } from '../raw/raw-disks.ts';
-import { subjectOf } from './disk-names.ts';
-import { clone, discard, withVolumeLock, withVolumeLockOnly, placeClone, withDraft } from './drafts.ts';
+import { volumeOrImageOfDisk } from './disk-names.ts';
+import { clone, removeDiskIfExists, withVolumeLock, withVolumeLockNoRecovery, createNamedClone, withTemporaryDisk } from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
-import { attach, listHeld, mountAsOwn, unmount, flush } from './mounts.ts';
-import { findDisk, requireDisk, type PoolWork, type ExclusiveWork } from './pool-work.ts';
+import { attach, listPossiblyMappedDisks, mountWithLocalIdMap, unmount, flush } from './mounts.ts';
+import { findDisk, requireDisk, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
-import { limitVolume, ensureSpace, readShape } from './sizes.ts';
-import { findTracker, nameMark } from './track-disk.ts';
+import { limitVolume, ensureSpace, measureVolumeShape } from './sizes.ts';
+import { findTracker, nameChangeBaseline } from './track-disk.ts';
 
-type VolumeStep = Exclude<StorageStep, PoolStep | { action: 'releaseSpace' }>;
+type VolumeStep = Exclude<StorageStep, PoolLifecycleAction | { action: 'releaseSpace' }>;
 
-export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
+export function applyVolumeStep(work: PoolCallContext, step: VolumeStep): Promise<void> {
   // Removing a fixed-size volume's limit is a no-op, so skip the expensive listing. Every restore and copy does this.
   if (
     step.action === 'limitVolume' &&
@@ -26,7 +26,7 @@ export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void>
   )
     return Promise.resolve();
   const subject = subjectOfStep(step);
-  const take = step.action === 'detachVolume' ? withVolumeLockOnly : withVolumeLock;
+  const take = step.action === 'detachVolume' ? withVolumeLockNoRecovery : withVolumeLock;
   const keepAs = 'keepAs' in step ? step.keepAs : undefined;
   return take({ ...work, keepAs }, subject, (turn) => apply(turn, subject, step));
 }
@@ -37,11 +37,11 @@ function subjectOfStep(step: VolumeStep): string {
   return 'name' in step ? step.name : step.volume;
 }
 
-async function apply(turn: ExclusiveWork, name: string, step: VolumeStep): Promise<void> {
+async function apply(turn: LockedVolumeContext, name: string, step: VolumeStep): Promise<void> {
   switch (step.action) {
     case 'createVolume':
       if (findDisk(turn, name) !== undefined) return;
-      return withDraft(turn, name, (draft) => fillDisk(turn, draft, step.volume.from, step.volume));
+      return withTemporaryDisk(turn, name, (draft) => fillDisk(turn, draft, step.volume.from, step.volume));
     case 'attachVolume':
       await attach(turn, name, step);
       return;
@@ -71,7 +71,7 @@ async function apply(turn: ExclusiveWork, name: string, step: VolumeStep): Promi
     case 'createSnapshot':
       return createSnapshot(turn, step);
     case 'deleteSnapshot':
-      if (step.isTracked === true) await findTracker(turn, name)?.drop?.(nameMark(step));
+      if (step.isTracked === true) await findTracker(turn, name)?.drop?.(nameChangeBaseline(step));
       return discardAll(turn, nameSnapshot(step));
     case 'restoreSnapshot':
       return restore(turn, nameSnapshot(step), name);
@@ -80,66 +80,66 @@ async function apply(turn: ExclusiveWork, name: string, step: VolumeStep): Promi
   }
 }
 
-async function growDisk(turn: ExclusiveWork, name: string, sizeBytes: number): Promise<void> {
+async function growDisk(turn: LockedVolumeContext, name: string, sizeBytes: number): Promise<void> {
   const { raw } = requireDisk(turn, name);
   if (raw === undefined) {
     const directory = await ensureSpace(turn, name, { diskBytes: sizeBytes });
-    return growDiskIn(turn.files, directory, sizeBytes, turn.signal);
+    return growDiskInDirectory(turn.files, directory, sizeBytes, turn.signal);
   }
   await attach(turn, name);
   refuseShrinking(await growRawDisk(turn, raw, sizeBytes), sizeBytes);
 }
 
 /** Also removes a raw disk that an interrupted rename has left under this name. */
-async function discardAll(turn: ExclusiveWork, name: string): Promise<void> {
-  await discard(turn, name);
-  if (findDisk(turn, nameRawDisk(name)) !== undefined) await discard(turn, nameRawDisk(name));
+async function discardAll(turn: LockedVolumeContext, name: string): Promise<void> {
+  await removeDiskIfExists(turn, name);
+  if (findDisk(turn, nameRawDisk(name)) !== undefined) await removeDiskIfExists(turn, nameRawDisk(name));
 }
 
-async function restore(turn: ExclusiveWork, snapshot: string, volume: string): Promise<void> {
+async function restore(turn: LockedVolumeContext, snapshot: string, volume: string): Promise<void> {
   const origin = requireDisk(turn, snapshot);
   const replaced = findDisk(turn, volume);
-  if (replaced !== undefined && replaced.raw === undefined) return placeClone(turn, origin, volume);
-  await withDraft(turn, volume, async (draft) => {
+  if (replaced !== undefined && replaced.raw === undefined) return createNamedClone(turn, origin, volume);
+  await withTemporaryDisk(turn, volume, async (draft) => {
     const disk = await clone(turn, origin, draft);
     // A half-deleted snapshot must not replace a complete volume.
-    if (replaced !== undefined && disk.raw === undefined) await mountAsOwn(turn, disk);
+    if (replaced !== undefined && disk.raw === undefined) await mountWithLocalIdMap(turn, disk);
     return disk;
   });
 }
 
 async function createSnapshot(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   step: Extract<StorageStep, { action: 'createSnapshot' }>,
 ): Promise<void> {
   const name = nameSnapshot(step);
   if (findDisk(turn, name) !== undefined) return;
   if (step.from?.kind === 'foreign') return receiveForeignDisk(turn, step.volume, name, step.from);
-  const cloning = { isFinal: true, onFixed: turn.onFixed, mark: step.isTracked && nameMark(step) };
+  const cloning = { isFinal: true, onFixed: turn.onFixed, mark: step.isTracked && nameChangeBaseline(step) };
   await (step.from === undefined
-    ? placeClone(turn, requireDisk(turn, step.volume), name, cloning)
+    ? createNamedClone(turn, requireDisk(turn, step.volume), name, cloning)
     : fillLike(turn, step.volume, name, step.from));
 }
 
 async function fillLike(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   volume: string,
   name: string,
   from: VolumeOrigin,
 ): Promise<void> {
   await attach(turn, volume);
-  const shape = await readShape(turn, requireDisk(turn, volume));
-  await withDraft(turn, name, (draft) => fillDisk(turn, draft, from, shape));
+  const shape = await measureVolumeShape(turn, requireDisk(turn, volume));
+  await withTemporaryDisk(turn, name, (draft) => fillDisk(turn, draft, from, shape));
 }
 
-async function detach(turn: ExclusiveWork, volume: string): Promise<void> {
-  const held = (await listHeld(turn)).filter((name) => subjectOf(name) === volume);
+async function detach(turn: LockedVolumeContext, volume: string): Promise<void> {
+  const held = (await listPossiblyMappedDisks(turn)).filter((name) => volumeOrImageOfDisk(name) === volume);
   for (const name of new Set([volume, ...held])) await unmount(turn, name);
 }
 
 /** A raw disk is sent as a stream of its own, and so has its own tag. */
 async function keepBase(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   { volume, to }: Extract<StorageStep, { action: 'keepBase' }>,
 ): Promise<void> {
   const names = turn.disks.map(({ name }) => name);
@@ -148,7 +148,7 @@ async function keepBase(
     { volume, to },
     { volume: nameRawDisk(volume), to: nameRawDisk(to) },
   ]) {
-    const kept = planKeepingBase(names, step);
+    const kept = planIncrementalBaseRename(names, step);
     if (kept !== undefined)
       await turn.fileSystems.rename(turn.pool, requireDisk(turn, kept.from), kept.name, turn.signal);
   }
@@ -156,7 +156,7 @@ async function keepBase(
 
 /** The volume is renamed last, so its new name proves that the snapshots are renamed too. */
 async function rename(
-  turn: ExclusiveWork,
+  turn: LockedVolumeContext,
   { volume, to, leavesSnapshots = false }: Extract<StorageStep, { action: 'renameVolume' }>,
 ): Promise<void> {
   const { disks, fileSystems, ids, pool, signal } = turn;
@@ -181,10 +181,10 @@ async function rename(
  * The volume is deleted first: if it is in use, that fails before anything is lost. Remaining snapshots are
  * listed without it.
  */
-async function deleteVolume(turn: ExclusiveWork, volume: string): Promise<void> {
+async function deleteVolume(turn: LockedVolumeContext, volume: string): Promise<void> {
   const names = turn.disks
     .map(({ name }) => name)
-    .filter((name) => subjectOf(ownerOfRawDisk(name) ?? name) === volume);
-  for (const name of new Set([volume, ...names])) await discard(turn, name);
+    .filter((name) => volumeOrImageOfDisk(ownerOfRawDisk(name) ?? name) === volume);
+  for (const name of new Set([volume, ...names])) await removeDiskIfExists(turn, name);
   await turn.ids.release(volume);
 }

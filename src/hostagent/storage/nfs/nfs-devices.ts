@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import { tagReceiver } from '../../transfer/volume-transfer.ts';
-import type { BlockDevices, Disk, DiskListing, PoolStep, Cloning } from '../block/block-devices.ts';
-import { pendingRemovalPrefix, draftPrefix } from '../content/tree-entries.ts';
-import { unshared } from '../disk-usage.ts';
+import { receiverTagOf } from '../../transfer/volume-transfer.ts';
+import type { BlockDevices, Disk, DiskListing, PoolLifecycleAction, CloneOptions } from '../block/block-devices.ts';
+import { pendingRemovalPrefix, temporaryEntryPrefix } from '../content/tree-entries.ts';
+import { exclusiveDiskUsage } from '../disk-usage.ts';
 import type { PoolRef } from '../driver.ts';
-import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
+import { nameReplacementDisk, volumeOrImageOfDisk } from '../mounted/disk-names.ts';
 import { decodeName } from './entry-names.ts';
 import { createRoot, listEntries, measureExport, mountExport, unmountExport } from './nfs-export.ts';
 import { explainLocked, NfsMappings } from './nfs-mappings.ts';
-import { createNfsTools, hasExitCode, wholeDiskMs, type NfsPlaces, type NfsTools } from './nfs-tools.ts';
+import { createNfsTools, hasExitCode, wholeDiskTimeoutMs, type NfsPaths, type NfsTools } from './nfs-tools.ts';
 
 interface NfsWork extends NfsTools {
   readonly mappings: NfsMappings;
@@ -20,7 +20,7 @@ interface NfsWork extends NfsTools {
 
 /** Each disk is a sparse file on the export. Every member sees it, and NFS locks decide which may map it. */
 export function createNfsDevices(
-  deps: NfsPlaces & Pick<NfsTools, 'files'>,
+  deps: NfsPaths & Pick<NfsTools, 'files'>,
 ): BlockDevices & Required<Pick<BlockDevices, 'join'>> {
   const mappings = new NfsMappings(deps.mappingsDirectory);
   const beingRemoved = new Set<string>();
@@ -35,7 +35,7 @@ export function createNfsDevices(
     measure: (pool, signal) => measureExport(on(pool, signal)),
     async measureDisk(pool, { name }, signal) {
       const { access, pathOf } = on(pool, signal);
-      return unshared(Number.parseInt(await access(['run', 'du', '-sB1', '--', pathOf(name)]), 10));
+      return exclusiveDiskUsage(Number.parseInt(await access(['run', 'du', '-sB1', '--', pathOf(name)]), 10));
     },
     apply: (pool, step, signal) => apply(on(pool, signal), step),
     create: (pool, name, sizeBytes, signal) => create(on(pool, signal), name, sizeBytes),
@@ -60,7 +60,7 @@ async function list(work: NfsWork): Promise<DiskListing> {
   };
 }
 
-async function apply(work: NfsWork, { action }: PoolStep): Promise<void> {
+async function apply(work: NfsWork, { action }: PoolLifecycleAction): Promise<void> {
   if (action === 'removeLeftovers') return removeLeftovers(work);
   if (action === 'openPool' || action === 'createPool') {
     await mountExport(work);
@@ -84,11 +84,11 @@ async function create(work: NfsWork, name: string, sizeBytes: number): Promise<D
   return describeDisk(name);
 }
 
-async function clone(work: NfsWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
+async function clone(work: NfsWork, from: Disk, name: string, how?: CloneOptions): Promise<Disk> {
   const disk = await create(work, name, 0);
   if (await work.mappings.copyMapped(work, from, name, how)) return disk;
   await work
-    .access(['copy', work.pathOf(from.name), work.pathOf(name)], wholeDiskMs)
+    .access(['copy', work.pathOf(from.name), work.pathOf(name)], wholeDiskTimeoutMs)
     .catch((error: unknown) => {
       if (!hasExitCode(error, 'changed')) throw error;
       throw new HostError(
@@ -100,9 +100,9 @@ async function clone(work: NfsWork, from: Disk, name: string, how?: Cloning): Pr
 }
 
 async function rename(work: NfsWork, disk: Disk, name: string): Promise<void> {
-  const volume = subjectOf(name);
+  const volume = volumeOrImageOfDisk(name);
   // Once a disk is named as the volume's replacement, no member may have the old one mapped: its writes would be lost.
-  if (name === nameSuccessor(volume)) await move(work, describeDisk(volume), volume);
+  if (name === nameReplacementDisk(volume)) await move(work, describeDisk(volume), volume);
   await move(work, disk, name);
 }
 
@@ -116,7 +116,7 @@ async function move(work: NfsWork, disk: Disk, name: string): Promise<void> {
 
 async function remove(work: NfsWork, disk: Disk): Promise<void> {
   // Erase an unfinished disk without renaming it: only this member uses it, and a rename may fail on a full server.
-  if (disk.name.startsWith(draftPrefix)) return erase(work, disk.name);
+  if (disk.name.startsWith(temporaryEntryPrefix)) return erase(work, disk.name);
   const doomed = doomedPrefixOf(work.pool) + randomUUID();
   work.beingRemoved.add(doomed);
   try {
@@ -132,7 +132,7 @@ const eraseScript =
   'for _ in 1 2 3 4 5; do rm -rf -- "$1" 2>/dev/null && exit; sleep 0.4; done; exec rm -rf -- "$1"';
 
 async function erase({ access, pathOf }: NfsWork, name: string): Promise<void> {
-  await access(['run', 'sh', '-c', eraseScript, 'erase', pathOf(name)], wholeDiskMs);
+  await access(['run', 'sh', '-c', eraseScript, 'erase', pathOf(name)], wholeDiskTimeoutMs);
 }
 
 async function removeLeftovers(work: NfsWork): Promise<void> {
@@ -156,7 +156,7 @@ function findHalfRemoved({ beingRemoved, pool }: NfsWork, names: readonly string
 /** Returns the mapped disks that another member has deleted. Skips unfinished disks, which may be newer than the listing. */
 async function findVanished(work: NfsWork, names: readonly string[]): Promise<readonly Disk[]> {
   const others = await work.mappings.listOthers(work, names.map(describeDisk));
-  return others.filter(({ name }) => !name.startsWith(draftPrefix));
+  return others.filter(({ name }) => !name.startsWith(temporaryEntryPrefix));
 }
 
 function explainExisting({ pool }: NfsWork, name: string, error: unknown): never {
@@ -169,7 +169,7 @@ function describeDisk(name: string): Disk {
 }
 
 function doomedPrefixOf({ member = '' }: PoolRef): string {
-  return `${pendingRemovalPrefix}${tagReceiver(member)}-`;
+  return `${pendingRemovalPrefix}${receiverTagOf(member)}-`;
 }
 
 function isDoomed(name: string): boolean {

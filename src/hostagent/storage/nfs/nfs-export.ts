@@ -5,7 +5,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolUsage } from '../driver.ts';
 import { readMounts } from '../../../base/read-mounts.ts';
-import { probeMs, readErrorOutput, type NfsTools } from './nfs-tools.ts';
+import { probeTimeoutMs, readErrorOutput, type NfsTools } from './nfs-tools.ts';
 
 const mountMs = 30_000;
 // Other members rename and delete disks, so no lookup may come from a cache.
@@ -17,7 +17,7 @@ export function findUnsafeOption(options: readonly string[]): string | undefined
   return options.find((one) => /^(vers=([23]|4\.0)|soft|softerr|nolock|local_lock=(?!none).*)$/.test(one));
 }
 
-export async function requireLostLocksStayLost({ pool }: NfsTools): Promise<void> {
+export async function requireLostLockRecoveryOff({ pool }: NfsTools): Promise<void> {
   const [fault] = await listHostFaults();
   if (fault !== undefined) throw new HostError('NotSupported', `using pool ${pool.name}: ${fault}`);
 }
@@ -33,7 +33,7 @@ async function listHostFaults(): Promise<readonly string[]> {
 export async function listEntries(tools: NfsTools): Promise<readonly string[] | undefined> {
   if ((await findMount(tools)) === undefined) return undefined;
   try {
-    return (await tools.access(['run', 'ls', '-AU', '--', tools.root], probeMs)).split('\n');
+    return (await tools.access(['run', 'ls', '-AU', '--', tools.root], probeTimeoutMs)).split('\n');
   } catch (error) {
     if (/^ls: .*: (No such file or directory|Stale file handle)$/m.test(readErrorOutput(error)))
       return undefined;
@@ -42,7 +42,7 @@ export async function listEntries(tools: NfsTools): Promise<readonly string[] | 
 }
 
 export async function measureExport({ access, root }: NfsTools): Promise<PoolUsage> {
-  const answer = await access(['run', 'stat', '--file-system', '--format=%S %b %a', '--', root], probeMs);
+  const answer = await access(['run', 'stat', '--file-system', '--format=%S %b %a', '--', root], probeTimeoutMs);
   const [blockBytes = 0, blocks = 0, available = 0] = answer.split(' ').map(Number);
   const health = { faults: await listHostFaults() };
   return { totalBytes: blocks * blockBytes, usedBytes: (blocks - available) * blockBytes, health };
@@ -71,7 +71,7 @@ export async function mountExport(tools: NfsTools): Promise<void> {
         'NotSupported',
         `mounting ${source}: the mount has the option ${unsafe}, but exclusive access needs a hard NFS 4.1 or 4.2 mount with locks on the server; check the server's versions and /etc/nfsmount.conf`,
       );
-    await requireLostLocksStayLost(tools);
+    await requireLostLockRecoveryOff(tools);
   } catch (error) {
     await unmountExport({ ...tools, signal: AbortSignal.timeout(mountMs) });
     throw error;
@@ -105,7 +105,7 @@ async function findMount({ mountPoint }: NfsTools) {
 
 /** Whether the mount is stale, as after the export was recreated on the server. */
 function isStale({ access, mountPoint }: NfsTools): Promise<boolean> {
-  return access(['run', 'stat', '--cached=never', '--', mountPoint], probeMs).then(
+  return access(['run', 'stat', '--cached=never', '--', mountPoint], probeTimeoutMs).then(
     () => false,
     (error: unknown) => readErrorOutput(error).includes('Stale file handle'),
   );

@@ -11,9 +11,9 @@ import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
-import type { Disk, Cloning } from '../block/block-devices.ts';
-import { requireLostLocksStayLost } from './nfs-export.ts';
-import { answerMs, hasExitCode, nfsProgram, wholeDiskMs, type NfsTools } from './nfs-tools.ts';
+import type { Disk, CloneOptions } from '../block/block-devices.ts';
+import { requireLostLockRecoveryOff } from './nfs-export.ts';
+import { commandTimeoutMs, hasExitCode, nfsProgram, wholeDiskTimeoutMs, type NfsTools } from './nfs-tools.ts';
 
 const markerCheckMs = 50;
 
@@ -60,7 +60,7 @@ export class NfsMappings {
     const place = await this.#locate(tools, known);
     const device = (await findLoop(place)) ?? '';
     await tools.files
-      .run(nfsProgram, [place, 'stop', device], tools.signal, answerMs)
+      .run(nfsProgram, [place, 'stop', device], tools.signal, commandTimeoutMs)
       .catch((error: unknown) => {
         if (!hasExitCode(error, 'locked')) throw error;
         throw new HostError('Busy', `unmapping ${disk.name}: ${device} is still open`);
@@ -75,19 +75,19 @@ export class NfsMappings {
     const live = await this.#findLive(tools, disk);
     if (live === undefined)
       throw new HostError('Busy', `resizing ${disk.name}: it was unmapped in the meantime`);
-    await files.run(nfsProgram, [live.place, 'resize', `${sizeBytes}`], signal, wholeDiskMs);
-    await files.run('losetup', ['--set-capacity', live.device], signal, answerMs);
+    await files.run(nfsProgram, [live.place, 'resize', `${sizeBytes}`], signal, wholeDiskTimeoutMs);
+    await files.run('losetup', ['--set-capacity', live.device], signal, commandTimeoutMs);
   }
 
   /** Copies a disk into a new one while writes continue. Returns false if it is not mapped here. */
-  async copyMapped(tools: NfsTools, disk: Disk, name: string, how?: Cloning): Promise<boolean> {
+  async copyMapped(tools: NfsTools, disk: Disk, name: string, how?: CloneOptions): Promise<boolean> {
     const live = await this.#findLive(tools, disk);
     if (live === undefined) return false;
     // The process creates this file once the content is fixed. One that an earlier release has started does not.
     const marker = `${live.place}.copying`;
     await rm(marker, { force: true });
     // The command only waits. The process that serves the disk copies it, and touches the marker as it goes.
-    using stall = createDeadline(systemClock, wholeDiskMs, 'waiting for the copy to progress', tools.signal);
+    using stall = createDeadline(systemClock, wholeDiskTimeoutMs, 'waiting for the copy to progress', tools.signal);
     let touchedMs: number | undefined;
     const check = (): void => {
       const { mtimeMs } = statSync(marker, { throwIfNoEntry: false }) ?? {};
@@ -134,14 +134,14 @@ export class NfsMappings {
 
   async #open(tools: NfsTools, disk: Disk, claim: Claim): Promise<string> {
     const { access, files, pathOf, signal } = tools;
-    await requireLostLocksStayLost(tools);
+    await requireLostLockRecoveryOff(tools);
     await this.unmap(tools, disk);
     const record = { disk: { name: disk.name, id: disk.id }, suffix: randomBytes(4).toString('hex') };
     const place = await this.#locate(tools, record);
     const { seconds, timeoutMs } = describeWait(claim);
     return withRevert(async (revert) => {
       await this.#records.put(keyOf(tools, disk), record);
-      revert.add(() => this.unmap({ ...tools, signal: AbortSignal.timeout(answerMs) }, disk));
+      revert.add(() => this.unmap({ ...tools, signal: AbortSignal.timeout(commandTimeoutMs) }, disk));
       await access(['serve', pathOf(disk.name), place, claim.role, seconds], timeoutMs).catch(
         (error: unknown) => explainLocked(tools, disk, error, claim),
       );
@@ -149,7 +149,7 @@ export class NfsMappings {
         'losetup',
         ['--find', '--show', '--direct-io=on', place],
         signal,
-        answerMs,
+        commandTimeoutMs,
       );
       await this.#records.put(keyOf(tools, disk), { ...record, isReady: true });
       return device.trim();
@@ -172,7 +172,7 @@ export function explainLocked({ pool }: NfsTools, disk: Disk, error: unknown, cl
 
 function describeWait({ isTakeover }: Claim): { readonly seconds: string; readonly timeoutMs: number } {
   const seconds = isTakeover ? takeoverSeconds : 0;
-  return { seconds: `${seconds}`, timeoutMs: seconds * 1000 + answerMs };
+  return { seconds: `${seconds}`, timeoutMs: seconds * 1000 + commandTimeoutMs };
 }
 
 async function findLoop(place: string): Promise<string | undefined> {

@@ -10,12 +10,12 @@ export const nfsProgram = join(findReleaseRoot(import.meta.url), 'build', 'muste
 const exitCodes = { locked: 3, changed: 4, exists: 5 } as const;
 
 /** The timeout of a listing, which shows whether the server responds. */
-export const probeMs = 15_000;
+export const probeTimeoutMs = 15_000;
 /** The timeout of a command. A server that has restarted grants no locks during its grace period, which is usually 90 s. */
-export const answerMs = 120_000;
-export const wholeDiskMs = 12 * 60 * 60_000;
+export const commandTimeoutMs = 120_000;
+export const wholeDiskTimeoutMs = 12 * 60 * 60_000;
 
-export interface NfsPlaces {
+export interface NfsPaths {
   /** The member's directory for pools. */
   readonly directory: string;
   /** Holds the records, sockets and FUSE files of mapped disks. */
@@ -38,7 +38,7 @@ export interface NfsTools {
 }
 
 export function createNfsTools(
-  { directory, files, mappingsDirectory }: NfsPlaces & Pick<NfsTools, 'files'>,
+  { directory, files, mappingsDirectory }: NfsPaths & Pick<NfsTools, 'files'>,
   pool: PoolRef,
   signal: AbortSignal,
 ): NfsTools {
@@ -53,7 +53,7 @@ export function createNfsTools(
     root,
     gate,
     pathOf: (disk) => join(root, encodeName(disk)),
-    access: (args, timeoutMs = answerMs) => files.run(nfsProgram, [gate, ...args], signal, timeoutMs),
+    access: (args, timeoutMs = commandTimeoutMs) => files.run(nfsProgram, [gate, ...args], signal, timeoutMs),
   };
 }
 

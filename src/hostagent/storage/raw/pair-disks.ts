@@ -1,13 +1,13 @@
 import type { Disk } from '../block/block-devices.ts';
-import { nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
-import type { FileSystems } from '../mounted/file-systems.ts';
+import { nameReplacementDisk, volumeOrImageOfDisk } from '../mounted/disk-names.ts';
+import type { FileSystemBackend } from '../mounted/file-system-backend.ts';
 import { nameRawDisk } from './raw-device.ts';
 
 /**
  * Makes a backend treat a file system and its raw disk as one `Disk`. The file system is created first, and renamed and removed
  * last. So a pair is complete when it gets its name, and only an interrupted rename leaves a raw disk without a file system.
  */
-export function withRawDisks(backend: FileSystems): FileSystems {
+export function withRawDisks(backend: FileSystemBackend): FileSystemBackend {
   return {
     ...backend,
     async list(pool, signal, freshness) {
@@ -37,9 +37,9 @@ export function withRawDisks(backend: FileSystems): FileSystems {
 export function pairDisks(disks: readonly Disk[]): readonly Disk[] {
   const byName = new Map(disks.map((disk) => [disk.name, disk]));
   const pairs = disks.map((disk): Disk => {
-    const volume = subjectOf(disk.name);
+    const volume = volumeOrImageOfDisk(disk.name);
     // After an interrupted replacement, the new raw disk may already have the volume's name while its file system does not.
-    const isSucceeding = disk.name === nameSuccessor(volume) && !byName.has(volume);
+    const isSucceeding = disk.name === nameReplacementDisk(volume) && !byName.has(volume);
     const raw =
       byName.get(nameRawDisk(disk.name)) ?? (isSucceeding ? byName.get(nameRawDisk(volume)) : undefined);
     if (raw === undefined) return disk;

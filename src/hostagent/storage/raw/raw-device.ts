@@ -49,12 +49,12 @@ export async function exposeRawDevice(directory: string, device: string): Promis
 }
 
 /** Makes every open of the volume's disk fail until its device is exposed. Otherwise a VM would get the empty file that stands in for it. */
-export function withholdRawDevice(directory: string): Promise<void> {
+export function denyRawDeviceAccess(directory: string): Promise<void> {
   return exposeRawDevice(directory, join(linksDirectory, 'not-attached'));
 }
 
 /** Removes the link to the device. Call it before unmapping, because the device's path may then be reused for another disk. */
-export async function hideRawDevice(directory: string): Promise<void> {
+export async function unlinkRawDevice(directory: string): Promise<void> {
   await rm(linkOf(directory), { force: true });
 }
 

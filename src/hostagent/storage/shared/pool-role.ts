@@ -14,7 +14,7 @@ export function findPoolRole(
 }
 
 /** Whether the keeper has to delay the pool's deletion, because other members still have the pool open. */
-export function waitsForGuests(pool: StoragePool, memberName: string): boolean {
+export function deletionAwaitsOtherMembers(pool: StoragePool, memberName: string): boolean {
   return (
     findPoolRole(pool, memberName) === 'keeper' &&
     (pool.status?.members ?? []).some(({ name }) => name !== memberName)

@@ -7,8 +7,8 @@ import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { packTexts, parseTar } from '../../../base/tar/plain-files.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
-import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
+import type { CrossClusterSnapshotSource, ReceiveVolumeRequest, VolumeSource } from '../../transfer/volume-transfer.ts';
+import { classifyPoolEntries, nameSnapshot } from '../content/tree-entries.ts';
 import {
   type PoolObservation,
   type PoolRef,
@@ -19,7 +19,7 @@ import {
   noWriters,
 } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
-import { markFile } from './migrate-sim-pools.ts';
+import { poolUidFile } from './migrate-sim-pools.ts';
 import { SimSpace, measureFiles } from './sim-space.ts';
 
 /** The file in a volume of a shared pool that names the member which has attached the volume. */
@@ -87,8 +87,8 @@ export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock
 }
 
 function observe(pool: PoolRef, isShared: boolean): PoolObservation {
-  const exists = readText(pool.source, markFile) === pool.uid;
-  const { volumes, ...others } = describeEntries(exists ? readdirSync(volumesOf(pool)).toSorted() : []);
+  const exists = readText(pool.source, poolUidFile) === pool.uid;
+  const { volumes, ...others } = classifyPoolEntries(exists ? readdirSync(volumesOf(pool)).toSorted() : []);
   const describe = (name: string): PoolObservation['volumes'][number] => ({
     name,
     rootfs: join(at(pool, name), 'rootfs'),
@@ -155,7 +155,7 @@ async function createSnapshot(
   );
 }
 
-async function receive(pool: PoolRef, reception: Reception, signal: AbortSignal): Promise<void> {
+async function receive(pool: PoolRef, reception: ReceiveVolumeRequest, signal: AbortSignal): Promise<void> {
   const { volume, source, offer, isChanging, isLeftOut = false } = reception;
   requirePool(pool);
   const wanted = new Map(offer.snapshots.map((snapshot) => [nameSnapshot({ volume, snapshot }), snapshot]));
@@ -183,7 +183,7 @@ async function fetchFiles(
 
 async function readOther(
   pool: PoolRef,
-  from: ForeignOrigin | VolumeOrigin,
+  from: CrossClusterSnapshotSource | VolumeOrigin,
   signal: AbortSignal,
 ): Promise<SimFiles> {
   return from.kind === 'foreign' ? fetchFiles(from.source, undefined, signal) : readOrigin(pool, from);
@@ -196,10 +196,10 @@ function readOrigin(pool: PoolRef, from: VolumeOrigin): SimFiles {
 }
 
 function createPool(pool: PoolRef): void {
-  if ((readText(pool.source, markFile) ?? pool.uid) !== pool.uid)
+  if ((readText(pool.source, poolUidFile) ?? pool.uid) !== pool.uid)
     throw new HostError('InUse', `creating pool ${pool.name}: ${pool.source} belongs to another pool`);
   mkdirSync(volumesOf(pool), { recursive: true });
-  writeFileSync(join(pool.source, markFile), pool.uid);
+  writeFileSync(join(pool.source, poolUidFile), pool.uid);
 }
 
 function deletePool(pool: PoolRef): void {
@@ -210,7 +210,7 @@ function deletePool(pool: PoolRef): void {
 }
 
 function requirePool({ name, uid, source }: PoolRef): void {
-  if (readText(source, markFile) !== uid)
+  if (readText(source, poolUidFile) !== uid)
     throw new HostError('NotFound', `looking for pool ${name}: it is not at ${source}`);
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { isSent } from '../../transfer/transfer-entries.ts';
-import { ask, matchesStderr, topOf, type ZfsWork } from './zfs-tools.ts';
+import { isSentBaseCopy } from '../../transfer/transfer-entries.ts';
+import { runZfsQuery, matchesStderr, rootDatasetOf, type ZfsCallContext } from './zfs-tools.ts';
 
 /** A ZFS file system or snapshot. */
 export interface Dataset {
@@ -20,7 +20,7 @@ export interface DatasetListing {
   readonly datasets: readonly Dataset[];
 }
 
-export const markProperty = 'muster:pool';
+export const poolMarkerProperty = 'muster:pool';
 // The name is a property, because a path is too short for the longest names, and cannot change while a container mounts it.
 export const nameProperty = 'muster:name';
 /** The name that a removed disk has until ZFS has destroyed its dataset. */
@@ -29,11 +29,11 @@ export const pendingRemovalName = '.old';
 /** The prefixes of Muster's own ZFS snapshots: origins of clones, and received snapshots. */
 export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
 
-const columns = ['name', 'guid', 'origin', nameProperty, 'refquota', markProperty].join(',');
+const columns = ['name', 'guid', 'origin', nameProperty, 'refquota', poolMarkerProperty].join(',');
 const listMs = 30_000;
 
-export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
-  const top = topOf(work.pool);
+export async function listDatasets(work: ZfsCallContext): Promise<DatasetListing> {
+  const top = rootDatasetOf(work.pool);
   const args = [
     'list',
     '-Hp',
@@ -47,7 +47,7 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
     columns,
     top,
   ];
-  const text = await ask(work, 'zfs', args, listMs).catch((error: unknown) => {
+  const text = await runZfsQuery(work, 'zfs', args, listMs).catch((error: unknown) => {
     if (matchesStderr(error, /dataset does not exist/)) return '';
     throw error;
   });
@@ -70,7 +70,7 @@ export function isSnapshot({ path }: Dataset): boolean {
 
 /** Whether another member may have this snapshot too. A sent one moves to its clone when its volume is deleted. */
 export function isTransferred({ disk = '', path }: Dataset): boolean {
-  return path.includes(snapshotKinds.received) || (isSent(disk) && path.includes(snapshotKinds.origin));
+  return path.includes(snapshotKinds.received) || (isSentBaseCopy(disk) && path.includes(snapshotKinds.origin));
 }
 
 export function fileSystemOf(path: string): string {

@@ -5,9 +5,9 @@ import type { SessionRunner } from '../../exec/session.ts';
 import { readCommandLines } from '../../exec/stream-command.ts';
 import type { ChangeTracker, Disk } from '../block/block-devices.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { type ChangedRange, listOthersInSeries } from '../tracked-snapshot.ts';
-import { finalOrigin } from './zfs-disks.ts';
-import { ask, change, changeMs, type ZfsWork } from './zfs-tools.ts';
+import { type ChangedRange, listOtherBaselinesInSeries } from '../change-tracked-snapshot.ts';
+import { readOnlyCloneOriginPrefix } from './zfs-disks.ts';
+import { runZfsQuery, runZfsChange, changeTimeoutMs, type ZfsCallContext } from './zfs-tools.ts';
 
 // Only a stream tells which blocks have changed. It reads just those.
 const changesScript = `#!/bin/bash
@@ -18,16 +18,16 @@ zfs send --compressed --large-block -i "$1" "$2" | zstream dump -v`;
 const zvolObject = 1;
 
 /** A baseline is a bookmark, which takes no space and goes with its dataset. */
-export function trackDataset(work: ZfsWork, sessions: SessionRunner, volume: Disk): ChangeTracker {
+export function trackDataset(work: ZfsCallContext, sessions: SessionRunner, volume: Disk): ChangeTracker {
   const isZvol = isRawDisk(volume.name) || work.pool.settings?.zfs?.blockMode === true;
-  const originOf = ({ id }: Disk): string => volume.id + finalOrigin + basename(id);
+  const originOf = ({ id }: Disk): string => volume.id + readOnlyCloneOriginPrefix + basename(id);
   const pathOf = (bookmark: string): string => `${volume.id}#${bookmark}`;
   async function listBookmarks(): Promise<readonly string[]> {
-    const paths = await ask(
+    const paths = await runZfsQuery(
       work,
       'zfs',
       ['list', '-Ho', 'name', '-t', 'bookmark', '-d', '1', volume.id],
-      changeMs,
+      changeTimeoutMs,
     );
     return paths.split('\n').map((path) => path.slice(pathOf('').length));
   }
@@ -42,12 +42,12 @@ export function trackDataset(work: ZfsWork, sessions: SessionRunner, volume: Dis
       }
     },
     async keep(snapshot, baseline) {
-      await change(work, 'bookmark', originOf(snapshot), pathOf(baseline));
-      for (const name of listOthersInSeries(await listBookmarks(), baseline))
-        await change(work, 'destroy', pathOf(name));
+      await runZfsChange(work, 'bookmark', originOf(snapshot), pathOf(baseline));
+      for (const name of listOtherBaselinesInSeries(await listBookmarks(), baseline))
+        await runZfsChange(work, 'destroy', pathOf(name));
     },
     async drop(name) {
-      if ((await listBookmarks()).includes(name)) await change(work, 'destroy', pathOf(name));
+      if ((await listBookmarks()).includes(name)) await runZfsChange(work, 'destroy', pathOf(name));
     },
   };
 }

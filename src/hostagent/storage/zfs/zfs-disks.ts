@@ -4,10 +4,10 @@ import type { Clock } from '../../../base/clock.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { Cloning, Disk, DiskListing } from '../block/block-devices.ts';
-import type { RecentListings } from '../block/recent-listings.ts';
-import type { Freshness } from '../driver.ts';
-import { nameSuccessor } from '../mounted/disk-names.ts';
+import type { CloneOptions, Disk, DiskListing } from '../block/block-devices.ts';
+import type { PoolListingCache } from '../block/pool-listing-cache.ts';
+import type { ListingFreshness } from '../driver.ts';
+import { nameReplacementDisk } from '../mounted/disk-names.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import {
   pendingRemovalName,
@@ -19,19 +19,19 @@ import {
   type Dataset,
   type DatasetListing,
 } from './datasets.ts';
-import { planSweep } from './plan-sweep.ts';
-import { predictChange, type DatasetChange } from './predict-change.ts';
-import { change, matchesStderr, runScript, topOf, zpoolOf, type ZfsWork } from './zfs-tools.ts';
+import { planDatasetCleanup } from './plan-dataset-cleanup.ts';
+import { predictListingAfterChange, type DatasetChange } from './predict-listing-after-change.ts';
+import { runZfsChange, matchesStderr, runScript, rootDatasetOf, zpoolOf, type ZfsCallContext } from './zfs-tools.ts';
 
-export interface DiskWork extends ZfsWork {
+export interface ZfsDiskContext extends ZfsCallContext {
   readonly clock: Clock;
   /** Serializes access to each pool's snapshots, because a sweep moves them and removes those without a clone. */
   readonly turns: KeyedMutex;
-  readonly listings: RecentListings<DatasetListing>;
+  readonly listings: PoolListingCache<DatasetListing>;
 }
 
 /** The name prefix of a ZFS snapshot whose clone is never written to. The clone's ID follows the prefix. */
-export const finalOrigin = `${snapshotKinds.origin}final-`;
+export const readOnlyCloneOriginPrefix = `${snapshotKinds.origin}final-`;
 
 // The kernel keeps a dataset's kstats for as long as any mount namespace has it mounted.
 const busyScript = `
@@ -42,30 +42,30 @@ done
 echo busy
 `;
 
-function readDatasets(work: DiskWork, freshness: Freshness): Promise<DatasetListing> {
+function readDatasets(work: ZfsDiskContext, freshness: ListingFreshness): Promise<DatasetListing> {
   return work.listings.read(work.pool, freshness, () => listDatasets(work));
 }
 
-function changeDataset(work: DiskWork, ...args: DatasetChange): Promise<void> {
+function changeDataset(work: ZfsDiskContext, ...args: DatasetChange): Promise<void> {
   return work.listings.change(
     work.pool,
-    () => change(work, ...args),
-    (listing) => ({ ...listing, datasets: predictChange(listing.datasets, args) }),
+    () => runZfsChange(work, ...args),
+    (listing) => ({ ...listing, datasets: predictListingAfterChange(listing.datasets, args) }),
   );
 }
 
-export async function listDisks(work: DiskWork, freshness: Freshness = 'current'): Promise<DiskListing> {
+export async function listDisks(work: ZfsDiskContext, freshness: ListingFreshness = 'current'): Promise<DiskListing> {
   const { datasets, ...marked } = await readDatasets(work, freshness);
   const disks = datasets
     .filter((one) => !isSnapshot(one))
     .flatMap(({ disk, path }) =>
       disk === undefined || disk === pendingRemovalName ? [] : [{ name: disk, id: path }],
     );
-  return { ...marked, disks, hasLeftovers: planSweep(datasets, work.clock.now()).length > 0 };
+  return { ...marked, disks, hasLeftovers: planDatasetCleanup(datasets, work.clock.now()).length > 0 };
 }
 
-export async function createDisk(work: DiskWork, name: string, how: readonly string[] = []): Promise<Disk> {
-  const id = `${topOf(work.pool)}/${createRandomId()}`;
+export async function createDisk(work: ZfsDiskContext, name: string, how: readonly string[] = []): Promise<Disk> {
+  const id = `${rootDatasetOf(work.pool)}/${createRandomId()}`;
   await changeDataset(work, 'create', ...how, ...listProperties(name), id);
   return { name, id };
 }
@@ -74,13 +74,13 @@ export async function createDisk(work: DiskWork, name: string, how: readonly str
  * Clones a disk. A disk that is never written shares its origin with its clones, which saves creating and
  * destroying a snapshot for each.
  */
-export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
+export function cloneDisk(work: ZfsDiskContext, from: Disk, name: string, how?: CloneOptions): Promise<Disk> {
   return work.turns.take(work.pool.uid, work.signal, async () => {
     const { datasets } = await readDatasets(work, 'recent');
     const own = chooseId(datasets, name);
     if (how?.isFinal === true)
-      return cloneSnapshot(work, await takeSnapshot(work, from, finalOrigin + own), name, own);
-    const same = datasets.find(({ path }) => path.endsWith(finalOrigin + basename(from.id)));
+      return cloneSnapshot(work, await takeSnapshot(work, from, readOnlyCloneOriginPrefix + own), name, own);
+    const same = datasets.find(({ path }) => path.endsWith(readOnlyCloneOriginPrefix + basename(from.id)));
     return cloneSnapshot(work, same?.path ?? (await takeSnapshot(work, from)), name, own);
   });
 }
@@ -90,7 +90,7 @@ export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Clonin
  * effect late, and the retry must then fail, because a second replacement would later overwrite the volume again.
  */
 function chooseId(datasets: readonly Dataset[], name: string): string {
-  const replaced = datasets.find((one) => !isSnapshot(one) && nameSuccessor(one.disk ?? '') === name);
+  const replaced = datasets.find((one) => !isSnapshot(one) && nameReplacementDisk(one.disk ?? '') === name);
   return replaced === undefined ? createRandomId() : sha256Hex(replaced.path).slice(0, 16);
 }
 
@@ -99,7 +99,7 @@ function chooseId(datasets: readonly Dataset[], name: string): string {
  * before releasing the lock.
  */
 export async function takeSnapshot(
-  work: DiskWork,
+  work: ZfsDiskContext,
   { id }: Disk,
   suffix = snapshotKinds.origin + createRandomId(),
 ): Promise<string> {
@@ -108,12 +108,12 @@ export async function takeSnapshot(
 }
 
 export async function cloneSnapshot(
-  work: DiskWork,
+  work: ZfsDiskContext,
   origin: string,
   name: string,
   own = createRandomId(),
 ): Promise<Disk> {
-  const id = `${topOf(work.pool)}/${own}`;
+  const id = `${rootDatasetOf(work.pool)}/${own}`;
   await changeDataset(work, 'clone', ...listProperties(name), origin, id);
   return { name, id };
 }
@@ -123,7 +123,7 @@ export function listProperties(name: string): readonly string[] {
   return ['-o', `${nameProperty}=${name}`, ...(isRawDisk(name) ? ['-o', 'volmode=dev'] : [])];
 }
 
-export function renameDisk(work: DiskWork, disk: Disk, name: string): Promise<void> {
+export function renameDisk(work: ZfsDiskContext, disk: Disk, name: string): Promise<void> {
   return changeDataset(work, ...naming(disk, name));
 }
 
@@ -132,8 +132,8 @@ function naming({ id }: Disk, name: string): DatasetChange {
 }
 
 /** Each step leaves the disk complete or gone. Only a disk that ZFS refuses to destroy is renamed, and stays as a leftover. */
-export async function removeDisk(work: DiskWork, disk: Disk): Promise<void> {
-  const { datasets, mark } = await sweep(work, disk);
+export async function removeDisk(work: ZfsDiskContext, disk: Disk): Promise<void> {
+  const { datasets, mark } = await destroyUnusedDatasets(work, disk);
   // If the pool has disappeared meanwhile, the rename reports the error.
   if (mark !== work.pool.uid || datasets.some(({ path }) => path === disk.id))
     await renameDisk(work, disk, pendingRemovalName);
@@ -143,7 +143,7 @@ export async function removeDisk(work: DiskWork, disk: Disk): Promise<void> {
  * Frees unused datasets, and returns what is left. One that ZFS refuses to destroy, as during a send or a hold,
  * stays a leftover.
  */
-export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
+export function destroyUnusedDatasets(work: ZfsDiskContext, removed?: Disk): Promise<DatasetListing> {
   return work.turns.take(work.pool.uid, work.signal, async () => {
     const refused = new Set<string>();
     let hasFailed = false;
@@ -152,8 +152,8 @@ export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
       const datasets =
         removed === undefined
           ? listing.datasets
-          : predictChange(listing.datasets, naming(removed, pendingRemovalName));
-      const next = planSweep(datasets, work.clock.now()).find((args) => !refused.has(args.join(' ')));
+          : predictListingAfterChange(listing.datasets, naming(removed, pendingRemovalName));
+      const next = planDatasetCleanup(datasets, work.clock.now()).find((args) => !refused.has(args.join(' ')));
       if (listing.mark !== work.pool.uid || next === undefined) return listing;
       await changeDataset(work, ...next).catch((error: unknown) => {
         if (!isHostError(error, 'CommandFailed', 'NoSpace')) throw error;
@@ -165,13 +165,13 @@ export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
   });
 }
 
-export async function requireUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {
+export async function requireUnused(work: ZfsCallContext, { id, name }: Disk): Promise<void> {
   if ((await runScript(work, busyScript, zpoolOf(work.pool), id)) !== '')
     throw new HostError('Busy', `unmapping ${name}: ${id} is still mounted`);
 }
 
 /** Limits the dataset's own data. Snapshots do not count. */
-export async function limitDisk(work: DiskWork, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
+export async function limitDisk(work: ZfsDiskContext, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
   const { datasets } = await readDatasets(work, 'recent');
   if (sizeBytes === undefined && !datasets.some(({ path, hasQuota }) => path === id && hasQuota === true))
     return;

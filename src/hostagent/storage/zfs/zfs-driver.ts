@@ -4,13 +4,13 @@ import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { isHostError, HostError } from '../../exec/host-error.ts';
 import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
-import { RecentListings } from '../block/recent-listings.ts';
+import { PoolListingCache } from '../block/pool-listing-cache.ts';
 import { requireIdle } from '../block/require-idle.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
-import type { FileSystems } from '../mounted/file-systems.ts';
+import type { FileSystemBackend } from '../mounted/file-system-backend.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
-import type { MountedTools } from '../mounted/pool-work.ts';
+import type { MountedTools } from '../mounted/pool-call-context.ts';
 import type { DatasetListing } from './datasets.ts';
 import { trackDataset } from './zfs-changes.ts';
 import {
@@ -21,15 +21,15 @@ import {
   removeDisk,
   renameDisk,
   requireUnused,
-  sweep,
-  type DiskWork,
+  destroyUnusedDatasets,
+  type ZfsDiskContext,
 } from './zfs-disks.ts';
 import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
-import { describeSending, receiveStream } from './zfs-streams.ts';
-import { change, changeMs, type ZfsWork, ask, runScript, zpoolOf } from './zfs-tools.ts';
+import { buildZfsSendCommand, receiveStream } from './zfs-streams.ts';
+import { runZfsChange, changeTimeoutMs, type ZfsCallContext, runZfsQuery, runScript, zpoolOf } from './zfs-tools.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
-type BeginWork = (pool: PoolRef, signal: AbortSignal) => DiskWork;
+type BeginWork = (pool: PoolRef, signal: AbortSignal) => ZfsDiskContext;
 
 // How long to wait for a device. After an import or a receive, ZFS creates devices in the background.
 const appearSeconds = 30;
@@ -49,7 +49,7 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
     clock,
     files,
     turns: new KeyedMutex(),
-    listings: new RecentListings<DatasetListing>(clock),
+    listings: new PoolListingCache<DatasetListing>(clock),
   };
   const on: BeginWork = (pool, signal) => ({ ...shared, pool, signal });
   const datasets = createMountedDriver({ ...deps, ...named, fileSystems: createDatasets(deps, on) });
@@ -77,7 +77,7 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
   };
 }
 
-function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystems {
+function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystemBackend {
   const { files } = deps;
   return {
     ...createCommon(deps, on, 'zfs'),
@@ -87,7 +87,7 @@ function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystems {
         'mount',
         ['--internal-only', '--no-canonicalize', '-t', 'zfs', '--', id, directory],
         signal,
-        changeMs,
+        changeTimeoutMs,
       );
     },
     unmap: (pool, disk, signal) => requireUnused(on(pool, signal), disk),
@@ -99,11 +99,11 @@ function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystems {
   };
 }
 
-function createZvols(deps: ZfsDriverDeps, on: BeginWork): BlockDevices & Pick<FileSystems, 'streams'> {
+function createZvols(deps: ZfsDriverDeps, on: BeginWork): BlockDevices & Pick<FileSystemBackend, 'streams'> {
   return {
     ...createCommon(deps, on, 'zfs-volume'),
     create: (pool, name, sizeBytes, signal) => createZvol(on(pool, signal), name, sizeBytes),
-    resize: (pool, { id }, sizeBytes, signal) => change(on(pool, signal), 'set', `volsize=${sizeBytes}`, id),
+    resize: (pool, { id }, sizeBytes, signal) => runZfsChange(on(pool, signal), 'set', `volsize=${sizeBytes}`, id),
     map: (pool, disk, _how, signal) => requireDevice(on(pool, signal), disk),
     unmap: (pool, disk, signal) => requireZvolUnused(on(pool, signal), disk),
   };
@@ -113,18 +113,18 @@ function createCommon(
   { sessions }: ZfsDriverDeps,
   on: BeginWork,
   format: string,
-): Omit<FileSystems, 'create' | 'mount' | 'capacity' | 'unmap'> {
+): Omit<FileSystemBackend, 'create' | 'mount' | 'capacity' | 'unmap'> {
   return {
     areClonedAtOnce: () => true,
     areClonesAtomic: () => true,
     list: (pool, signal, freshness) => listDisks(on(pool, signal), freshness),
     measure: (pool, signal) => measurePool(on(pool, signal)),
     async measureDisk(pool, { id }, signal) {
-      const row = await ask(
+      const row = await runZfsQuery(
         on(pool, signal),
         'zfs',
         ['list', '-Hpo', 'referenced,usedbydataset', id],
-        changeMs,
+        changeTimeoutMs,
       );
       const [totalBytes = 0, ownBytes = 0] = row.split('\t').map(Number);
       return { totalBytes, ownBytes };
@@ -136,7 +136,7 @@ function createCommon(
       return work.listings.change(pool, async () => {
         if (step.action === 'createPool') await createPool(work, step.sizeBytes);
         if (step.action === 'openPool') await openPool(work);
-        if (step.action === 'removeLeftovers' || step.action === 'deletePool') await sweep(work);
+        if (step.action === 'removeLeftovers' || step.action === 'deletePool') await destroyUnusedDatasets(work);
         if (step.action === 'deletePool') await deletePool(work);
       });
     },
@@ -148,7 +148,7 @@ function createCommon(
       format,
       describeSending(pool, disk, call, signal) {
         const work = on(pool, signal);
-        return work.turns.take(pool.uid, signal, () => describeSending(work, disk, call));
+        return work.turns.take(pool.uid, signal, () => buildZfsSendCommand(work, disk, call));
       },
       receive: (pool, name, part, signal) => receiveStream(on(pool, signal), sessions, name, part),
     },
@@ -156,7 +156,7 @@ function createCommon(
 }
 
 /** The zvol is sparse, because its clones cannot reserve space either. */
-function createZvol(work: DiskWork, name: string, sizeBytes: number): Promise<Disk> {
+function createZvol(work: ZfsDiskContext, name: string, sizeBytes: number): Promise<Disk> {
   const { blockMode, recordSize } = work.pool.settings?.zfs ?? {};
   // Use the record size only in block mode: a size that suits files would turn each small write of a guest into a large one.
   const blocks = recordSize === undefined || blockMode !== true ? [] : ['-b', `${parseBytes(recordSize)}`];
@@ -164,7 +164,7 @@ function createZvol(work: DiskWork, name: string, sizeBytes: number): Promise<Di
 }
 
 /** Returns the zvol's device. No mapping is needed, because a zvol has its device for as long as it exists. */
-async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string> {
+async function requireDevice(work: ZfsCallContext, { id, name }: Disk): Promise<string> {
   const device = await findDevice(work, id, appearSeconds);
   if (device !== '') return device;
   throw new HostError(
@@ -173,11 +173,11 @@ async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string>
   );
 }
 
-async function requireZvolUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {
+async function requireZvolUnused(work: ZfsCallContext, { id, name }: Disk): Promise<void> {
   const device = await findDevice(work, id, 0);
   if (device !== '') await requireIdle(work, name, device);
 }
 
-async function findDevice({ files, signal }: ZfsWork, id: string, seconds: number): Promise<string> {
-  return (await files.run(diskProgram, ['zvol', id, `${seconds}`], signal, changeMs)).trim();
+async function findDevice({ files, signal }: ZfsCallContext, id: string, seconds: number): Promise<string> {
+  return (await files.run(diskProgram, ['zvol', id, `${seconds}`], signal, changeTimeoutMs)).trim();
 }

@@ -1,19 +1,19 @@
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
-import { chooseFileSize, growFile, classifyPoolSource, occupied, requireBlank } from '../backing-store.ts';
-import { listDatasets, markProperty } from './datasets.ts';
+import { chooseFileSize, growFile, classifyPoolSource, diskInUseError, requireBlank } from '../backing-store.ts';
+import { listDatasets, poolMarkerProperty } from './datasets.ts';
 import {
-  ask,
-  change,
-  changeMs,
+  runZfsQuery,
+  runZfsChange,
+  changeTimeoutMs,
   matchesStderr,
-  isTakenOver,
-  needs,
+  usesExistingDataset,
+  requiredPackagesMessage,
   runScript,
-  topOf,
+  rootDatasetOf,
   zpoolOf,
-  type ZfsWork,
+  type ZfsCallContext,
 } from './zfs-tools.ts';
 
 // While the pool's file is being created or removed, it has a second hard link, $2. That tells a retry that the file is ours.
@@ -42,20 +42,20 @@ exec dd if=/dev/zero of="$disk" bs=4M count=1 conv=fsync,nocreat status=none
 `;
 
 /** Never uses force, so that ZFS refuses a disk that it knows to be in use. */
-export async function createPool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
+export async function createPool(work: ZfsCallContext, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = work;
-  const versions = await ask(work, 'zfs', ['version']);
+  const versions = await runZfsQuery(work, 'zfs', ['version']);
   if (!canMapIds(versions))
     throw new HostError(
       'NotSupported',
-      `creating pool ${pool.name}: this member has ${versions.trim().replace('\n', ' and ')}; ${needs}`,
+      `creating pool ${pool.name}: this member has ${versions.trim().replace('\n', ' and ')}; ${requiredPackagesMessage}`,
     );
   await openPool(work);
-  if (!(await isThere(work))) await (isTakenOver(pool) ? createBelow(work) : createZpool(work, sizeBytes));
+  if (!(await isThere(work))) await (usesExistingDataset(pool) ? createBelow(work) : createZpool(work, sizeBytes));
   if (isInFile(pool)) await files.run('rm', ['-f', '--', claimOf(pool)], signal);
 }
 
-async function createBelow(work: ZfsWork): Promise<void> {
+async function createBelow(work: ZfsCallContext): Promise<void> {
   const { pool } = work;
   const doing = `using ${pool.source} for pool ${pool.name}`;
   if (pool.settings?.takeOver !== true)
@@ -63,12 +63,12 @@ async function createBelow(work: ZfsWork): Promise<void> {
       'InUse',
       `${doing}: an existing zpool or dataset is used only with spec.takeOver: true`,
     );
-  const mark = await ask(work, 'zfs', ['get', '-H', '-o', 'value', markProperty, pool.source]);
+  const mark = await runZfsQuery(work, 'zfs', ['get', '-H', '-o', 'value', poolMarkerProperty, pool.source]);
   if (mark.trim() !== '-') throw new HostError('InUse', `${doing}: it belongs to another pool`);
-  await change(work, 'create', ...describeTop(pool).flatMap((one) => ['-o', one]), topOf(pool));
+  await runZfsChange(work, 'create', ...describeTop(pool).flatMap((one) => ['-o', one]), rootDatasetOf(pool));
 }
 
-async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
+async function createZpool(work: ZfsCallContext, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = work;
   const { name, source } = pool;
   if (classifyPoolSource(source) === 'folder')
@@ -79,74 +79,74 @@ async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promis
   if (isInFile(pool)) {
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     if ((await runScript(work, makeFileScript, source, claimOf(pool), `${size}`)) !== '')
-      throw occupied(pool, 'the file already exists');
+      throw diskInUseError(pool, 'the file already exists');
   } else await requireBlank(files, pool, signal);
   const properties = [
     ...[`comment=${commentOf(pool)}`, 'autotrim=on', 'cachefile=none'].flatMap((one) => ['-o', one]),
     ...[...describeTop(pool), 'compression=on'].flatMap((one) => ['-O', one]),
   ];
-  await ask(work, 'zpool', ['create', ...properties, zpoolOf(pool), source], changeMs);
+  await runZfsQuery(work, 'zpool', ['create', ...properties, zpoolOf(pool), source], changeTimeoutMs);
 }
 
 /** Returns the properties of the pool's top dataset, which every disk inherits. */
 function describeTop({ settings, uid }: PoolRef): readonly string[] {
   const recordSize = settings?.zfs?.recordSize;
   return [
-    ...[`${markProperty}=${uid}`, 'mountpoint=legacy', 'acltype=posix', 'xattr=sa', 'snapdir=hidden'],
+    ...[`${poolMarkerProperty}=${uid}`, 'mountpoint=legacy', 'acltype=posix', 'xattr=sa', 'snapdir=hidden'],
     ...(settings?.zfs?.blockMode === true ? ['volmode=dev', 'snapdev=hidden'] : []),
     ...(recordSize === undefined ? [] : [`recordsize=${parseBytes(recordSize)}`]),
   ];
 }
 
 /** Imports a zpool that Muster created, even if its disk's name has changed. ZFS refuses one that another host uses. */
-export async function openPool(work: ZfsWork): Promise<void> {
+export async function openPool(work: ZfsCallContext): Promise<void> {
   const { files, pool, signal } = work;
-  if (isTakenOver(pool) || (await isThere(work))) return;
+  if (usesExistingDataset(pool) || (await isThere(work))) return;
   if (isInFile(pool) && (await files.list(pool.source, signal)).length === 0) return;
   const search = ['import', ...(isInFile(pool) ? ['-d', pool.source] : [])];
-  const offered = await ask(work, 'zpool', search, changeMs).catch((error: unknown) => {
+  const offered = await runZfsQuery(work, 'zpool', search, changeTimeoutMs).catch((error: unknown) => {
     if (matchesStderr(error, /no pools available/)) return '';
     throw error;
   });
   const id = findImportable(offered, commentOf(pool));
   if (id !== undefined)
-    await ask(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeMs);
+    await runZfsQuery(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeTimeoutMs);
 }
 
-export async function growPool(work: ZfsWork, sizeBytes: number): Promise<void> {
+export async function growPool(work: ZfsCallContext, sizeBytes: number): Promise<void> {
   const { files, pool, signal } = work;
   if (!isInFile(pool)) return;
   await growFile(files, pool, sizeBytes, signal);
-  await ask(work, 'zpool', ['online', '-e', zpoolOf(pool), pool.source], changeMs);
+  await runZfsQuery(work, 'zpool', ['online', '-e', zpoolOf(pool), pool.source], changeTimeoutMs);
 }
 
-export async function deletePool(work: ZfsWork): Promise<void> {
+export async function deletePool(work: ZfsCallContext): Promise<void> {
   const { pool } = work;
   const { mark, datasets } = await listDatasets(work);
   if (mark === pool.uid) {
     const paths = datasets.slice(0, 5).map(({ path }) => path);
     if (paths.length > 0)
       throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${paths.join(', ')}`);
-    await (isTakenOver(pool) ? change(work, 'destroy', '-r', topOf(pool)) : destroyZpool(work));
+    await (usesExistingDataset(pool) ? runZfsChange(work, 'destroy', '-r', rootDatasetOf(pool)) : destroyZpool(work));
   }
   if (isInFile(pool)) await runScript(work, removeFileScript, pool.source, claimOf(pool));
 }
 
 /** If an operator has added disks, the original one is unknown, so none is wiped. */
-async function destroyZpool(work: ZfsWork): Promise<void> {
+async function destroyZpool(work: ZfsCallContext): Promise<void> {
   const { pool } = work;
   if (isInFile(pool)) await runScript(work, claimFileScript, pool.source, claimOf(pool));
   const [disk, other] = isInFile(pool) ? [] : ((await readHealth(work)).devices ?? []);
   if (disk !== undefined && other === undefined)
     await runScript(work, destroyOnDiskScript, zpoolOf(pool), disk, pool.source);
-  else await ask(work, 'zpool', ['destroy', zpoolOf(pool)], changeMs);
+  else await runZfsQuery(work, 'zpool', ['destroy', zpoolOf(pool)], changeTimeoutMs);
 }
 
 /** Returns the pool's usage. If the pool uses an existing zpool or dataset, other data in there counts as used. */
-export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
+export async function measurePool(work: ZfsCallContext): Promise<PoolUsage> {
   const { pool } = work;
-  const whole = isTakenOver(pool) ? pool.source : topOf(pool);
-  const answer = await ask(work, 'zfs', ['list', '-Hp', '-o', 'used,available,keystatus', whole]);
+  const whole = usesExistingDataset(pool) ? pool.source : rootDatasetOf(pool);
+  const answer = await runZfsQuery(work, 'zfs', ['list', '-Hp', '-o', 'used,available,keystatus', whole]);
   // ZFS lists the datasets without their key, but mounts none.
   if (answer.includes('unavailable')) throw new HostError('Unavailable', `the key of ${whole} is not loaded`);
   const [usedBytes = 0, freeBytes = 0] = answer.split('\t').map(Number);
@@ -154,21 +154,21 @@ export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
     totalBytes: usedBytes + freeBytes,
     usedBytes,
     health: await readHealth(work),
-    storedOn: [topOf(pool)],
+    storedOn: [rootDatasetOf(pool)],
   };
 }
 
-async function readHealth(work: ZfsWork): Promise<PoolHealth> {
+async function readHealth(work: ZfsCallContext): Promise<PoolHealth> {
   const zpool = zpoolOf(work.pool);
-  return parseStatus(zpool, await ask(work, 'zpool', ['status', '-PLp', zpool]));
+  return parseStatus(zpool, await runZfsQuery(work, 'zpool', ['status', '-PLp', zpool]));
 }
 
-async function isThere(work: ZfsWork): Promise<boolean> {
+async function isThere(work: ZfsCallContext): Promise<boolean> {
   return (await listDatasets(work)).mark === work.pool.uid;
 }
 
 function isInFile(pool: PoolRef): boolean {
-  return !isTakenOver(pool) && classifyPoolSource(pool.source) === 'file';
+  return !usesExistingDataset(pool) && classifyPoolSource(pool.source) === 'file';
 }
 
 /** The comment identifies a zpool before it is imported. ZFS allows 32 characters. */

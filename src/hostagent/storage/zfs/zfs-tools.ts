@@ -3,35 +3,35 @@ import type { PoolRef } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 
 /** One call on one pool. */
-export interface ZfsWork {
+export interface ZfsCallContext {
   readonly files: PoolFiles;
   readonly pool: PoolRef;
   readonly signal: AbortSignal;
 }
 
 // The timeout is long, because each change waits until all pending writes of the zpool are on its disks.
-export const changeMs = 10 * 60_000;
+export const changeTimeoutMs = 10 * 60_000;
 const noModule = /ZFS modules|\/dev\/zfs/;
-export const needs = 'it needs the packages zfsutils-linux and zfs-dkms, 2.2 or later';
+export const requiredPackagesMessage = 'it needs the packages zfsutils-linux and zfs-dkms, 2.2 or later';
 
 /** Whether the pool's source is a zpool or a dataset that Muster did not create. */
-export function isTakenOver({ source }: PoolRef): boolean {
+export function usesExistingDataset({ source }: PoolRef): boolean {
   return !source.startsWith('/');
 }
 
 /** Returns the dataset that has the pool's marker, and all its disks as children. */
-export function topOf(pool: PoolRef): string {
+export function rootDatasetOf(pool: PoolRef): string {
   const own = `muster-${pool.name}`;
-  return isTakenOver(pool) ? `${pool.source}/${own}` : (pool.settings?.zfs?.poolName ?? own);
+  return usesExistingDataset(pool) ? `${pool.source}/${own}` : (pool.settings?.zfs?.poolName ?? own);
 }
 
 export function zpoolOf(pool: PoolRef): string {
-  return topOf(pool).replace(/\/.*/, '');
+  return rootDatasetOf(pool).replace(/\/.*/, '');
 }
 
 /** Throws `NotSupported` only if the host has no ZFS. */
-export async function ask(
-  { files, pool, signal }: ZfsWork,
+export async function runZfsQuery(
+  { files, pool, signal }: ZfsCallContext,
   program: 'zfs' | 'zpool',
   args: readonly string[],
   timeoutMs?: number,
@@ -47,7 +47,7 @@ export async function ask(
     if (isHostError(cause, 'NotFound') || matchesStderr(cause, noModule))
       throw new HostError(
         'NotSupported',
-        `using pool ${pool.name}: this member has no ZFS module for its running kernel; ${needs}`,
+        `using pool ${pool.name}: this member has no ZFS module for its running kernel; ${requiredPackagesMessage}`,
       );
     if (matchesStderr(cause, /out of space/))
       throw new HostError('NoSpace', `changing pool ${pool.name}`, { cause });
@@ -55,16 +55,16 @@ export async function ask(
   }
 }
 
-export async function change(work: ZfsWork, ...args: readonly string[]): Promise<void> {
-  await ask(work, 'zfs', args, changeMs);
+export async function runZfsChange(work: ZfsCallContext, ...args: readonly string[]): Promise<void> {
+  await runZfsQuery(work, 'zfs', args, changeTimeoutMs);
 }
 
 export function runScript(
-  { files, signal }: ZfsWork,
+  { files, signal }: ZfsCallContext,
   script: string,
   ...args: readonly string[]
 ): Promise<string> {
-  return files.run('sh', ['-ec', script, 'zfs', ...args], signal, changeMs);
+  return files.run('sh', ['-ec', script, 'zfs', ...args], signal, changeTimeoutMs);
 }
 
 /** Matches the error output, because the ZFS tools exit with 1 for every error. */

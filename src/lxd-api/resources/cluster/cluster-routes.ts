@@ -8,7 +8,7 @@ import { coversHost, readCertificateChain } from '../../../membership/client/cer
 import { requestOnce } from '../../../runtime/request.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { getObject, listIfAllowed } from '../../objects.ts';
-import { LxdError, sync, type Reply } from '../../reply.ts';
+import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { groupRoutes } from './groups.ts';
 import { createJoinToken, joinTokens } from './join-tokens.ts';
 import { memberRoutes } from './members.ts';
@@ -66,7 +66,7 @@ async function showCluster(call: Call): Promise<Reply> {
         : []),
     ],
   );
-  return sync({
+  return syncResponse({
     server_name: call.server.memberName,
     enabled: true,
     member_config: [...ofPools, ...ofNetworks],
@@ -85,7 +85,7 @@ async function updateCertificate(call: Call): Promise<Reply> {
   if (call.caller.protocol === 'tls' && !coversHost(chain, host))
     throw new LxdError(400, `The certificate does not cover ${host}, which this client connects to`);
   await storeApiCertificate(call.clusterApi, { certPem, keyPem }, call.signal);
-  return sync();
+  return syncResponse();
 }
 
 /** Shows only the resources that a member reports: totals, and its disks. */
@@ -109,7 +109,7 @@ async function showResources(call: Call): Promise<Reply> {
       removable,
       partitions: [],
     }));
-  return sync({
+  return syncResponse({
     cpu: { architecture: status?.architecture ?? '', sockets: [], total: status?.capacity?.cpus ?? 0 },
     memory: {
       total: status?.capacity?.memoryBytes ?? 0,

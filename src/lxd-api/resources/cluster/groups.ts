@@ -5,14 +5,14 @@ import { clusterGroups, instances, members } from '../../../api/generated/resour
 import { defaultClusterGroup } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { followRename } from '../../../runtime/follow-rename.ts';
+import { propagateRename } from '../../../runtime/propagate-rename.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
-import { created, LxdError, notFound, sync, type Reply } from '../../reply.ts';
-import { show, updateRoutes } from '../requests.ts';
+import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
 import { create, removeAndWait } from '../writes.ts';
-import { listVisible } from '../users.ts';
+import { listVisibleObjects } from '../users.ts';
 
 const path = '/cluster/groups/:name';
 
@@ -41,9 +41,9 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path,
-    handle: async (call) => show(viewGroup(await getGroup(call), await listObjects(call, members))),
+    handle: async (call) => replyWithEtag(viewGroup(await getGroup(call), await listObjects(call, members))),
   },
-  ...updateRoutes(path, async (call, merge) => {
+  ...buildPutAndPatchRoutes(path, async (call, merge) => {
     const group = await getGroup(call);
     const all = await listObjects(call, members);
     const body = merge(viewGroup(group, all));
@@ -64,7 +64,7 @@ export const groupRoutes: readonly Route[] = [
         throw new LxdError(400, 'Only empty cluster groups can be removed');
       await requireUntargeted(call, group);
       await removeAndWait(call, clusterGroups, group);
-      return sync();
+      return syncResponse();
     },
   },
 ];
@@ -81,7 +81,7 @@ async function getRemovable(call: Call, verb: string): Promise<ClusterGroup> {
 
 /** Throws if an instance targets the group: the API's deletion would wait for it, and cannot be undone. */
 async function requireUntargeted(call: Call, { metadata: { name } }: ClusterGroup): Promise<void> {
-  const user = (await listVisible(call, instances)).find(({ spec }) => spec.placement?.clusterGroup === name);
+  const user = (await listVisibleObjects(call, instances)).find(({ spec }) => spec.placement?.clusterGroup === name);
   if (user !== undefined)
     throw new LxdError(400, `Cluster group "${name}" is the target of instance ${keyOf(user)}`);
 }
@@ -133,7 +133,7 @@ async function createGroup(
   const changes = planMembers(await listObjects(call, members), name, names);
   await create(call, clusterGroups, { name }, { spec: { description } });
   await assign(call, name, changes);
-  return created(pathOf(['cluster', 'groups', name]));
+  return createdResponse(pathOf(['cluster', 'groups', name]));
 }
 
 async function renameGroup(call: Call): Promise<Reply> {
@@ -143,7 +143,7 @@ async function renameGroup(call: Call): Promise<Reply> {
   const view = viewGroup(group, await listObjects(call, members));
   const reply = await createGroup(call, name, group.spec?.description, view.members);
   await assign(call, view.name, planMembers(await listObjects(call, members), view.name, []));
-  await followRename(
+  await propagateRename(
     call.clusterApi,
     { from: { kind: clusterGroups.kind, name: view.name }, to: name },
     call.signal,

@@ -1,9 +1,9 @@
 import type { Member } from '../../../api/generated/member.ts';
 import { members } from '../../../api/generated/resources.ts';
 import { asText, type JsonObject } from '../../../base/json-object.ts';
-import { withPort, type MemberChange } from '../../../lxd/member-settings.ts';
+import { withDefaultPort, type MemberChange } from '../../../lxd/member-settings.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { waitForVerdict } from '../../../runtime/wait-for.ts';
+import { waitForCondition } from '../../../runtime/wait-for.ts';
 import type { Call } from '../../call.ts';
 import { listObjects } from '../../objects.ts';
 import { LxdError } from '../../reply.ts';
@@ -19,7 +19,7 @@ export async function changeAddresses(
   given: string | undefined,
   [before, after]: readonly [JsonObject, JsonObject],
 ): Promise<void> {
-  const read = (text: unknown): string | undefined => (text ? withPort(asText(text)) : undefined);
+  const read = (text: unknown): string | undefined => (text ? withDefaultPort(asText(text)) : undefined);
   const address = read(given) ?? member.spec.address;
   if (address !== member.spec.address && (await listObjects(call, members)).length > 1)
     throw new LxdError(
@@ -44,7 +44,7 @@ function changeMember(call: Call, member: Member, spec: MemberChange): Promise<v
   return changeOrRevert(call, members, member, {
     change: (stored) => patchSpec(stored, { spec }),
     settle: (changed) =>
-      waitForVerdict(call, members, changed, 'Listening', ({ status, message }) => {
+      waitForCondition(call, members, changed, 'Listening', ({ status, message }) => {
         if (status !== 'True') throw new LxdError(400, `Member ${member.metadata.name}: ${message}`);
         return true;
       }),

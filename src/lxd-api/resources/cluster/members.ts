@@ -19,12 +19,12 @@ import { patchSpec } from '../../../lxd/translate-config.ts';
 import { showConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
-import { isSet, pathOf, replyWithList } from '../../collection.ts';
+import { isQueryFlagSet, pathOf, replyWithList } from '../../collection.ts';
 import { diskTimeoutMs } from '../../instances/follow.ts';
 import { changeObject, getObject, listObjects, requireFreeName } from '../../objects.ts';
-import { LxdError, sync, type Reply } from '../../reply.ts';
+import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
-import { show, updateRoutes, type Merge } from '../requests.ts';
+import { replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
 import { remove } from '../writes.ts';
 
 const path = '/cluster/members/:name';
@@ -39,8 +39,8 @@ export const memberRoutes: readonly Route[] = [
         pathOf(['cluster', 'members', view.server_name]),
       ),
   },
-  { method: 'GET', path, handle: async (call) => show(viewMember(await getMember(call))) },
-  ...updateRoutes(path, updateMember),
+  { method: 'GET', path, handle: async (call) => replyWithEtag(viewMember(await getMember(call))) },
+  ...buildPutAndPatchRoutes(path, updateMember),
   { method: 'POST', path, handle: renameMember },
   { method: 'DELETE', path, handle: deleteMember },
   { method: 'POST', path: `${path}/state`, handle: changeState },
@@ -76,7 +76,7 @@ function viewMember(member: Member) {
   };
 }
 
-async function updateMember(call: Call, merge: Merge): Promise<void> {
+async function updateMember(call: Call, merge: MergeRequestIntoView): Promise<void> {
   await changeObject(call, members, await getMember(call), async (stored) => {
     const view = viewMember(stored);
     const body = merge(view);
@@ -111,7 +111,7 @@ async function renameMember(call: Call): Promise<Reply> {
   const asked = await changeObject(call, members, member, (stored) =>
     patchSpec(stored, { metadata: { annotations: { [renameAnnotation]: name } } }),
   );
-  if (member.metadata.name === call.server.memberName) return sync();
+  if (member.metadata.name === call.server.memberName) return syncResponse();
   await waitFor(call, members, asked, ({ metadata, status }) => {
     const renamed = findCondition(status, 'Renamed');
     if (metadata.annotations?.[renameAnnotation] === undefined && renamed?.status === 'False')
@@ -125,13 +125,13 @@ async function renameMember(call: Call): Promise<Reply> {
     renamed,
     ({ status }) => (isTrue(status, 'Renamed') && isTrue(status, 'Online')) || 'the member has not restarted',
   );
-  return sync();
+  return syncResponse();
 }
 
 async function deleteMember(call: Call): Promise<Reply> {
   const member = await getMember(call);
   const { name } = member.metadata;
-  if (isSet(call, 'force'))
+  if (isQueryFlagSet(call, 'force'))
     await changeObject(call, members, member, (stored) =>
       patchSpec(stored, { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } }),
     );
@@ -145,7 +145,7 @@ async function deleteMember(call: Call): Promise<Reply> {
       member,
       ({ status }) => findCondition(status, 'Removed')?.message ?? 'the member is being removed',
     );
-  return sync();
+  return syncResponse();
 }
 
 /** Throws if the member still holds data. The API would accept the deletion, which cannot be undone. */

@@ -2,38 +2,38 @@ import { once } from 'node:events';
 import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
-import { typeFor } from '../../../api/image/remote-word.ts';
+import { imageTypeForVmFlag } from '../../../api/image/remote-image-ref.ts';
 import { resourcePath } from '../../../api/resource.ts';
-import { nameSnapshot, parseSnapshotWord } from '../../../api/storage/snapshot-names.ts';
+import { nameSnapshot, parseSnapshotArgument } from '../../../api/storage/snapshot-names.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
-import type { Values } from '../../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import { getObject, readProjectName } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { readExpiry } from '../requests.ts';
-import { discard, runOperation } from '../writes.ts';
+import { deleteAfterFailure, runOperation } from '../writes.ts';
 import { findRemoteSource, sourceFields } from '../resolve-image.ts';
-import { addAlias, note, requireFreeAlias, type Alias } from './aliases.ts';
+import { addAlias, updateLxdImageMetadata, requireFreeAlias, type Alias } from './aliases.ts';
 import {
   fingerprintOf,
   generateImageName,
-  ownProperties,
+  originalImageProperties,
   type CatalogEntry,
-  type ImageNotes,
+  type LxdImageMetadata,
 } from './catalog.ts';
 import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
 import { readUpload } from './read-upload.ts';
-import { isOfLxdServer, pullImage, storeImage } from './store-image.ts';
+import { isLxdServerSource, pullImage, storeImage } from './store-image.ts';
 import { readHeader } from '../../streams/subresource.ts';
 
-interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename' | 'public'> {
+interface Details extends Pick<LxdImageMetadata, 'expiresAt' | 'filename' | 'public'> {
   readonly aliases: readonly Alias[];
   /** The images before the request. If two identical images arrive at once, both are kept, and listed as one. */
   readonly catalog: readonly CatalogEntry[];
-  readonly properties: Values;
+  readonly properties: LxdConfigMap;
   /** Downloading an image again is no error. */
   readonly mayExist?: boolean;
 }
@@ -69,14 +69,14 @@ export async function addImage(call: Call): Promise<Reply> {
   if (compression !== undefined)
     throw new LxdError(400, 'The key "compression_algorithm" is only for publishing an instance');
   if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
-  if (isOfLxdServer(source))
+  if (isLxdServerSource(source))
     return call.startOperation({
       description,
       run: async (inner) => finish(inner, await pullImage(inner, source), { ...details, mayExist: true }),
     });
   const spec = {
     source: type === 'url' ? { url: source.text('url') ?? '' } : findRemoteSource(call, source),
-    ...typeFor({ vm: source.text('image_type') === 'virtual-machine' }),
+    ...imageTypeForVmFlag({ vm: source.text('image_type') === 'virtual-machine' }),
     ...(body.flag('auto_update') === true && { autoUpdate: true }),
   };
   const image = await createImage(call, spec);
@@ -115,7 +115,7 @@ export function refuseUnsupported(body: Body): void {
     );
 }
 
-export function markPublic(isPublic: boolean | undefined): Pick<ImageNotes, 'public'> {
+export function markPublic(isPublic: boolean | undefined): Pick<LxdImageMetadata, 'public'> {
   return { public: isPublic === true ? 'true' : undefined };
 }
 
@@ -128,7 +128,7 @@ function readCompression(body: Body): Compression {
 }
 
 async function publish(call: Call, name: string, details: Details, compression: Compression): Promise<Reply> {
-  const word = parseSnapshotWord(name);
+  const word = parseSnapshotArgument(name);
   const namespace = readProjectName(call.query);
   const instance = await getObject({ ...call, namespace }, instances, word?.instance ?? name, 'Instance');
   return call.startOperation({
@@ -178,7 +178,7 @@ async function moveImage(call: Call, image: Image): Promise<Image> {
       content.destroy(),
     );
   } finally {
-    await discard(call, images, image);
+    await deleteAfterFailure(call, images, image);
   }
 }
 
@@ -190,7 +190,7 @@ async function finish(
   progress?: (text: string) => void,
 ): Promise<JsonObject> {
   const ready = await waitForImage(call, image, progress).catch(async (error: unknown) => {
-    await discard(call, images, image);
+    await deleteAfterFailure(call, images, image);
     throw error;
   });
   const fingerprint = fingerprintOf(ready);
@@ -200,11 +200,11 @@ async function finish(
   );
   if (older === undefined) {
     const changed = Object.keys(properties).length > 0 && {
-      properties: { ...ownProperties(ready), ...properties },
+      properties: { ...originalImageProperties(ready), ...properties },
     };
-    await note(call, ready, { ...notes, ...changed });
+    await updateLxdImageMetadata(call, ready, { ...notes, ...changed });
   } else {
-    await discard(call, images, ready);
+    await deleteAfterFailure(call, images, ready);
     if (mayExist !== true) throw new LxdError(400, 'Image with same fingerprint already exists');
   }
   for (const alias of aliases)

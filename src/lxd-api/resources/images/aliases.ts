@@ -1,23 +1,23 @@
 import { isTrue } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
-import { holdersOf } from '../../../api/image/image-source.ts';
+import { membersWithImage } from '../../../api/image/image-source.ts';
 import { mapName } from '../../../lxd/map-name.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, listObjects } from '../../objects.ts';
-import { created, LxdError, sync } from '../../reply.ts';
-import { show, updateRoutes } from '../requests.ts';
-import { create, discard, remove } from '../writes.ts';
+import { createdResponse, LxdError, syncResponse } from '../../reply.ts';
+import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
+import { create, deleteAfterFailure, remove } from '../writes.ts';
 import {
   aliasOf,
-  annotateNotes,
+  toLxdMetadataAnnotations,
   generateImageName,
-  readNotes,
+  readLxdImageMetadata,
   viewAlias,
   type CatalogEntry,
-  type ImageNotes,
+  type LxdImageMetadata,
 } from './catalog.ts';
 import { findAlias, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
 
@@ -47,17 +47,17 @@ export const aliasRoutes: readonly Route[] = [
       const catalog = await readCatalog(call);
       requireFreeAlias(catalog, alias.name);
       await addAlias(call, findByPrefix(catalog, body.text('target') ?? ''), alias);
-      return created(locate(call, alias.name));
+      return createdResponse(locate(call, alias.name));
     },
   },
-  { method: 'GET', path, handle: async (call) => show(viewAlias((await getAlias(call)).image)) },
-  ...updateRoutes(path, async (call, merge) => {
+  { method: 'GET', path, handle: async (call) => replyWithEtag(viewAlias((await getAlias(call)).image)) },
+  ...buildPutAndPatchRoutes(path, async (call, merge) => {
     const { catalog, entry, image } = await getAlias(call);
     const body = merge(viewAlias(image));
     const alias = { name: aliasOf(image) ?? '', description: body.text('description') ?? '' };
     const target = findByPrefix(catalog, body.text('target') ?? '');
     if (target === entry) {
-      await note(call, image, { aliasDescription: alias.description });
+      await updateLxdImageMetadata(call, image, { aliasDescription: alias.description });
       return;
     }
     // The old Image has to be removed first, because it holds the name.
@@ -77,7 +77,7 @@ export const aliasRoutes: readonly Route[] = [
       requireFreeAlias(catalog, name);
       const added = await addAlias(call, entry, { ...viewAlias(image), name });
       await removeAlias(call, { ...entry, images: [...entry.images, added] }, image);
-      return created(locate(call, name));
+      return createdResponse(locate(call, name));
     },
   },
   {
@@ -86,7 +86,7 @@ export const aliasRoutes: readonly Route[] = [
     async handle(call) {
       const { entry, image } = await getAlias(call);
       await removeAlias(call, entry, image);
-      return sync();
+      return syncResponse();
     },
   },
 ];
@@ -115,16 +115,16 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
   const isAllowed = /^(?=.{1,63}$)[a-z0-9]+([.-][a-z0-9]+)*$/.test(alias.name);
   const fitting = isAllowed ? alias.name : mapName('image', alias.name, true);
   const former = entry.images.find((one) => one.metadata.name === fitting && aliasOf(one) === undefined);
-  if (former !== undefined) return note(call, former, notes, { cached: null });
+  if (former !== undefined) return updateLxdImageMetadata(call, former, notes, { cached: null });
   const isTaken = (await listObjects(call, images)).some(({ metadata }) => metadata.name === fitting);
   const name = isTaken ? generateImageName() : fitting;
-  const holders = holdersOf(primary);
+  const holders = membersWithImage(primary);
   const member = holders.includes(call.server.memberName) ? call.server.memberName : holders[0];
   const { source, type, description, autoUpdate, digest } = primary.spec;
   const image = await create(
     call,
     images,
-    { name, annotations: annotateNotes({ ...readNotes(primary), ...notes }) },
+    { name, annotations: toLxdMetadataAnnotations({ ...readLxdImageMetadata(primary), ...notes }) },
     { spec: { source: { file: name, member }, digest: primary.status?.digest, type, description } },
   );
   try {
@@ -136,7 +136,7 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
       spec: { ...stored.spec, source, digest, autoUpdate },
     }));
   } catch (error) {
-    await discard(call, images, image);
+    await deleteAfterFailure(call, images, image);
     throw error;
   }
 }
@@ -149,11 +149,11 @@ async function removeAlias(call: Call, entry: CatalogEntry, image: Image): Promi
   const users = await listObjects(call, instances);
   if (hasReadyTwin && !users.some(({ spec }) => spec.image === image.metadata.name))
     await remove(call, images, image);
-  else await note(call, image, { alias: '', aliasDescription: undefined });
+  else await updateLxdImageMetadata(call, image, { alias: '', aliasDescription: undefined });
 }
 
-export function note(call: Call, image: Image, notes: ImageNotes, spec: object = {}): Promise<Image> {
+export function updateLxdImageMetadata(call: Call, image: Image, notes: LxdImageMetadata, spec: object = {}): Promise<Image> {
   return changeObject(call, images, image, (stored) =>
-    patchSpec(stored, { metadata: { annotations: annotateNotes({ ...readNotes(stored), ...notes }) }, spec }),
+    patchSpec(stored, { metadata: { annotations: toLxdMetadataAnnotations({ ...readLxdImageMetadata(stored), ...notes }) }, spec }),
   );
 }

@@ -1,12 +1,12 @@
 import { imageType } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
-import { imageNotesAnnotation } from '../../../api/names.ts';
-import { originalOf } from '../../../api/sharing.ts';
+import { lxdImageMetadataAnnotation } from '../../../api/names.ts';
+import { originalOfSharedCopy } from '../../../api/sharing.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
-import type { Values } from '../../../lxd/lxd-objects.ts';
-import { never } from '../../../lxd/views/instance-view.ts';
+import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
+import { goZeroTime } from '../../../lxd/views/instance-view.ts';
 
 /*
  * LXD has one image for each fingerprint, with any number of aliases. Muster has one Image for each name. So an LXD image is all
@@ -14,11 +14,11 @@ import { never } from '../../../lxd/views/instance-view.ts';
  */
 
 /** The data that LXD stores about an image or an alias, and for which an Image has no field. */
-export interface ImageNotes {
+export interface LxdImageMetadata {
   /** The alias to show instead of the Image's name. Empty means no alias. */
   readonly alias?: string | undefined;
   readonly aliasDescription?: string | undefined;
-  readonly properties?: Values | undefined;
+  readonly properties?: LxdConfigMap | undefined;
   readonly filename?: string | undefined;
   readonly expiresAt?: string | undefined;
   readonly public?: 'true' | undefined;
@@ -32,15 +32,15 @@ export interface CatalogEntry {
 }
 
 /** Any user who may write the Image can write the annotation, so values that are not strings are ignored. */
-export function readNotes({ metadata }: Image): ImageNotes {
-  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[imageNotesAnnotation] ?? '{}'));
-  const onlyText = (map: object): Values =>
+export function readLxdImageMetadata({ metadata }: Image): LxdImageMetadata {
+  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[lxdImageMetadataAnnotation] ?? '{}'));
+  const onlyText = (map: object): LxdConfigMap =>
     Object.fromEntries(Object.entries(map).filter(([, value]) => typeof value === 'string'));
   return { ...onlyText(rest), properties: isJsonObject(properties) ? onlyText(properties) : undefined };
 }
 
-export function annotateNotes(notes: ImageNotes): Record<string, string> {
-  return { [imageNotesAnnotation]: JSON.stringify(notes) };
+export function toLxdMetadataAnnotations(notes: LxdImageMetadata): Record<string, string> {
+  return { [lxdImageMetadataAnnotation]: JSON.stringify(notes) };
 }
 
 /** Returns a name that is not shown as an alias. */
@@ -49,9 +49,9 @@ export function generateImageName(): string {
 }
 
 export function aliasOf(image: Image): string | undefined {
-  const name = originalOf(image) ?? image.metadata.name;
+  const name = originalOfSharedCopy(image) ?? image.metadata.name;
   const isUnnamed = image.spec.cached === true || /^image-[0-9a-f]{8}$/.test(name);
-  const { alias = isUnnamed ? '' : name } = readNotes(image);
+  const { alias = isUnnamed ? '' : name } = readLxdImageMetadata(image);
   return alias === '' ? undefined : alias;
 }
 
@@ -73,22 +73,22 @@ export function buildCatalog(all: readonly Image[]): readonly CatalogEntry[] {
 }
 
 export function viewAlias(image: Image) {
-  const description = readNotes(image).aliasDescription ?? '';
+  const description = readLxdImageMetadata(image).aliasDescription ?? '';
   return { name: aliasOf(image) ?? '', description, target: fingerprintOf(image), type: imageType(image) };
 }
 
 /** The properties before any change through this API. */
-export function ownProperties({ spec: { description }, status }: Image): Values {
+export function originalImageProperties({ spec: { description }, status }: Image): LxdConfigMap {
   return { ...status?.properties, ...(description !== undefined && { description }) };
 }
 
 function viewWritable({ primary }: CatalogEntry) {
-  const { properties = ownProperties(primary), expiresAt, public: mark } = readNotes(primary);
+  const { properties = originalImageProperties(primary), expiresAt, public: mark } = readLxdImageMetadata(primary);
   return {
     auto_update: primary.spec.autoUpdate ?? false,
     properties,
     public: mark === 'true',
-    expires_at: expiresAt ?? primary.spec.expiresAt ?? never,
+    expires_at: expiresAt ?? primary.spec.expiresAt ?? goZeroTime,
     profiles: ['default'],
   };
 }
@@ -103,13 +103,13 @@ export function viewImage(entry: CatalogEntry) {
       .flatMap(({ name, description }) => (name === '' ? [] : [{ name, description }])),
     architecture: status?.architecture ?? '',
     cached: images.every(({ spec }) => spec.cached === true),
-    filename: readNotes(primary).filename ?? '',
+    filename: readLxdImageMetadata(primary).filename ?? '',
     fingerprint,
     size: status?.sizeBytes ?? 0,
     type: imageType(primary),
-    created_at: status?.createdAt ?? metadata.creationTimestamp ?? never,
-    last_used_at: never,
-    uploaded_at: metadata.creationTimestamp ?? never,
+    created_at: status?.createdAt ?? metadata.creationTimestamp ?? goZeroTime,
+    last_used_at: goZeroTime,
+    uploaded_at: metadata.creationTimestamp ?? goZeroTime,
     project: metadata.namespace,
   };
 }

@@ -12,11 +12,11 @@ import { changeObject, listObjects } from '../../objects.ts';
 import { findBySecret } from '../../operation-routes.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
-import { readExpiry, show, updateRoutes } from '../requests.ts';
+import { readExpiry, replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
 import { addImage, markPublic, refuseUnsupported } from './add-image.ts';
-import { aliasRoutes, note } from './aliases.ts';
-import { buildCatalog, ownProperties, viewImage } from './catalog.ts';
+import { aliasRoutes, updateLxdImageMetadata } from './aliases.ts';
+import { buildCatalog, originalImageProperties, viewImage } from './catalog.ts';
 import { exportImage } from './export-image.ts';
 import { getEntry } from './image-access.ts';
 
@@ -32,17 +32,17 @@ export const imageRoutes: readonly Route[] = [
     method: 'GET',
     path,
     isPublic: true,
-    handle: async (call) => show(viewImage(await getEntry(await authorize(call)))),
+    handle: async (call) => replyWithEtag(viewImage(await getEntry(await authorize(call)))),
   },
   { method: 'POST', path: `${path}/secret`, handle: createSecret },
-  ...updateRoutes(path, async (call, merge) => {
+  ...buildPutAndPatchRoutes(path, async (call, merge) => {
     const entry = await getEntry(call);
     const body = merge(viewImage(entry));
     refuseUnsupported(body);
     const properties = body.values('properties') ?? {};
     const expiresAt = readExpiry(body);
     for (const image of entry.images) {
-      const isOwn = isDeepStrictEqual(properties, ownProperties(image));
+      const isOwn = isDeepStrictEqual(properties, originalImageProperties(image));
       // As in LXD, the flag has no effect on an image that has no server.
       const isUpdatable = image.spec.source.remote !== undefined;
       const spec = isUpdatable ? { autoUpdate: body.flag('auto_update') === true || null } : {};
@@ -51,7 +51,7 @@ export const imageRoutes: readonly Route[] = [
         expiresAt,
         ...markPublic(body.flag('public')),
       };
-      await note(call, image, notes, spec);
+      await updateLxdImageMetadata(call, image, notes, spec);
     }
   }),
   {

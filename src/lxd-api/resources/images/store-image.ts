@@ -6,7 +6,7 @@ import { LxdError } from '../../reply.ts';
 import { type Upload, readUpload } from './read-upload.ts';
 import { asText, valueAt } from '../../../base/json-object.ts';
 import { createImage } from './image-access.ts';
-import { discard } from '../writes.ts';
+import { deleteAfterFailure } from '../writes.ts';
 import { generateImageName } from './catalog.ts';
 import { images } from '../../../api/generated/resources.ts';
 import { mastersGroup } from '../../../api/names.ts';
@@ -29,13 +29,13 @@ export async function storeImage(
     name,
   );
   await uploadDisk(call, image, metadataBytes, content).catch(async (error: unknown) => {
-    await discard(call, images, image);
+    await deleteAfterFailure(call, images, image);
     throw error;
   });
   return image;
 }
 
-export function isOfLxdServer(source: Body): boolean {
+export function isLxdServerSource(source: Body): boolean {
   return (
     source.text('server') !== undefined &&
     ['incus', 'lxd'].includes(source.text('protocol') ?? 'lxd') &&

@@ -5,21 +5,21 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { buildNewVolume } from '../../../api/storage/new-volume.ts';
-import { knownOf } from '../../../base/json-object.ts';
+import { omitUndefined } from '../../../base/json-object.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import { buildCopyTarget } from '../../../operations/plan-copy.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import { pathOf } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects } from '../../objects.ts';
-import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
+import { createdResponse, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { runTransfer } from '../../run-transfer.ts';
 import { importArchive } from '../../streams/import-backup.ts';
 import { readHeader } from '../../streams/subresource.ts';
-import { listUsers } from '../users.ts';
-import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { listUsedByEntries } from '../users.ts';
+import { buildObject, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import {
   getSnapshot,
   getVolume,
@@ -49,11 +49,11 @@ export async function createVolume(call: Call): Promise<Reply> {
   if (call.target !== undefined)
     await getObject(call, members, call.target, 'Cluster member').catch(ignoreReasons('Forbidden'));
   const volumeName = own === name ? undefined : name;
-  const blank = build(call, storageVolumes, { name: own }, { spec: { ...spec, volumeName } });
+  const blank = buildObject(call, storageVolumes, { name: own }, { spec: { ...spec, volumeName } });
   const written = writeConfig(volumeRules, blank, config);
   if (isCopy) return copyVolume(call, source, written);
   const size = written.spec.size ?? (contentType === 'block' ? '10GiB' : undefined);
-  const wanted = rememberConfig(volumeRules, patchSpec(written, { spec: { size } }), config);
+  const wanted = annotateVerbatimConfig(volumeRules, patchSpec(written, { spec: { size } }), config);
   const createOn = (place: string | undefined): Promise<StorageVolume> =>
     call.clusterApi.create(storageVolumes, patchSpec(wanted, { spec: { member: place } }), call.signal);
   const volume = await createOn(member).catch((error: unknown) => {
@@ -66,7 +66,7 @@ export async function createVolume(call: Call): Promise<Reply> {
       await removeAndWait({ ...call, signal: call.lasting }, storageVolumes, volume).catch(() => undefined);
       throw error;
     });
-  return created(locateVolume(volume));
+  return createdResponse(locateVolume(volume));
 }
 
 /** Throws if the pool is unavailable on the member, where both the volume's creation and its deletion would hang. */
@@ -147,7 +147,7 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
         });
       const changes = {
         metadata: { annotations: wanted.metadata.annotations ?? {} },
-        spec: knownOf({ size, description, snapshots, config }),
+        spec: omitUndefined({ size, description, snapshots, config }),
       };
       await changeObject(inner, storageVolumes, await getObject(inner, storageVolumes, copy), (stored) =>
         patchSpec(stored, changes),
@@ -168,7 +168,7 @@ export async function moveVolume(call: Call): Promise<Reply> {
   const isRename = pool === volume.spec.pool && targetNamespace === call.namespace;
   const member = isRename ? volume.status?.member : undefined;
   const own = await chooseObjectName({ ...call, namespace: targetNamespace }, name, pool, member);
-  if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
+  if (viewVolume(volume, await listUsedByEntries(call, listObjects)).used_by.length > 0)
     throw new LxdError(400, 'The storage volume is still in use: detach it before renaming or moving it');
   const run = (inner: Call): Promise<void> =>
     runTransfer(inner, volume, { mode: 'Move', name: own, pool, targetNamespace });
@@ -178,5 +178,5 @@ export async function moveVolume(call: Call): Promise<Reply> {
     await changeObject(call, storageVolumes, await getObject(call, storageVolumes, own), (stored) =>
       patchSpec(stored, { spec: { volumeName: name } }),
     );
-  return created(locateVolume({ ...volume, metadata: { ...volume.metadata, name }, spec: { pool } }));
+  return createdResponse(locateVolume({ ...volume, metadata: { ...volume.metadata, name }, spec: { pool } }));
 }

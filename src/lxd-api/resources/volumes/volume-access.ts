@@ -7,15 +7,15 @@ import { transferLabel } from '../../../api/link/replica.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../../api/storage/snapshot-names.ts';
 import { asObject, parseJson, valueAt } from '../../../base/json-object.ts';
-import type { Values } from '../../../lxd/lxd-objects.ts';
+import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
 import { showConfig } from '../../../lxd/views/config-view.ts';
-import { guardOf, readSpellings } from '../../../lxd/views/spellings.ts';
+import { shortHashOfField, readVerbatimValues } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call } from '../../call.ts';
 import { pathOf } from '../../collection.ts';
 import { getObject, listObjects } from '../../objects.ts';
 import { LxdError, notFound } from '../../reply.ts';
-import { usersOf, type User } from '../users.ts';
+import { usedByOf, type UsedByEntry } from '../users.ts';
 
 export const volumePath = '/storage-pools/:pool/volumes/custom/:name';
 
@@ -67,7 +67,7 @@ export async function getSnapshot(call: Call, volume: StorageVolume, name: strin
   return found;
 }
 
-export function viewVolume(volume: StorageVolume, users: readonly User[] = []) {
+export function viewVolume(volume: StorageVolume, users: readonly UsedByEntry[] = []) {
   const { metadata, spec, status } = volume;
   const neighbors = users.filter((user) => user.metadata.namespace === metadata.namespace);
   return {
@@ -80,20 +80,20 @@ export function viewVolume(volume: StorageVolume, users: readonly User[] = []) {
     location: status?.member ?? '',
     project: metadata.namespace,
     created_at: metadata.creationTimestamp,
-    used_by: usersOf(neighbors, ({ disk }) => disk?.volume === metadata.name),
+    used_by: usedByOf(neighbors, ({ disk }) => disk?.volume === metadata.name),
   };
 }
 
 export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
   const { description = '', expiresAt = '0001-01-01T00:00:00Z', settings = '' } = snapshot.spec;
-  const config = asObject(valueAt(parseJson(settings), ['spec', 'config'])) as Values; // showConfig makes each value a string
-  const [guard, written] = readSpellings(snapshot, 'snapshot').get('expires_at') ?? [];
+  const config = asObject(valueAt(parseJson(settings), ['spec', 'config'])) as LxdConfigMap; // showConfig makes each value a string
+  const [guard, written] = readVerbatimValues(snapshot, 'snapshot').get('expires_at') ?? [];
   return {
     ...viewVolume(volume),
     name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`,
     description,
     config: showConfig(volumeRules, { ...volume, spec: { ...volume.spec, config } }),
-    expires_at: guard === guardOf(expiresAt) ? String(written) : expiresAt,
+    expires_at: guard === shortHashOfField(expiresAt) ? String(written) : expiresAt,
     created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
   };
 }

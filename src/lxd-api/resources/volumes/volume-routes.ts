@@ -10,17 +10,17 @@ import { chooseName, shortNameOf } from '../../../api/storage/snapshot-names.ts'
 import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { writeConfig } from '../../../lxd/views/config-view.ts';
-import { guardOf, withSpellings } from '../../../lxd/views/spellings.ts';
+import { shortHashOfField, withVerbatimValues } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { renameSnapshot, followSnapshot } from '../../instances/snapshot-routes.ts';
 import { changeObject, checkName, listObjects, readProjectName, requireFreeName } from '../../objects.ts';
-import { LxdError, sync, type Reply } from '../../reply.ts';
+import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
-import { readExpiry, show, updateRoutes, type Merge } from '../requests.ts';
+import { readExpiry, replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
 import { create, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
-import { listUsers, usersOf } from '../users.ts';
+import { listUsedByEntries, usedByOf } from '../users.ts';
 import { createVolume, moveVolume } from './create-volume.ts';
 import {
   getSnapshot,
@@ -62,16 +62,16 @@ export const volumeRoutes: RouteGroup = {
     {
       method: 'GET',
       path: volumePath,
-      handle: async (call) => show(viewVolume(await getVolume(call), await listUsers(call, listObjects))),
+      handle: async (call) => replyWithEtag(viewVolume(await getVolume(call), await listUsedByEntries(call, listObjects))),
     },
-    ...updateRoutes(volumePath, updateVolume, ['restore']),
+    ...buildPutAndPatchRoutes(volumePath, updateVolume, ['restore']),
     {
       method: 'GET',
       path: `${volumePath}/state`,
       async handle(call) {
         // Members report the size of block volumes only.
         const used = (await getVolume(call)).status?.diskBytes;
-        return sync({ usage: used === undefined ? null : { used } });
+        return syncResponse({ usage: used === undefined ? null : { used } });
       },
     },
     { method: 'POST', path: volumePath, handle: moveVolume },
@@ -91,9 +91,9 @@ export const volumeRoutes: RouteGroup = {
     {
       method: 'GET',
       path: snapshotPath,
-      handle: async (call) => show(viewAlone(...(await getBoth(call)))),
+      handle: async (call) => replyWithEtag(viewAlone(...(await getBoth(call)))),
     },
-    ...updateRoutes(snapshotPath, async (call, merge) => {
+    ...buildPutAndPatchRoutes(snapshotPath, async (call, merge) => {
       const [volume, snapshot] = await getBoth(call);
       await changeObject(call, snapshots, snapshot, (stored) => {
         const body = merge(viewAlone(volume, stored));
@@ -141,8 +141,8 @@ function viewAlone(volume: StorageVolume, snapshot: Snapshot) {
 function withExpiry(snapshot: Snapshot, given: string | undefined, nowMs: number): Snapshot {
   const isPast = Date.parse(given ?? '') <= nowMs;
   const expiresAt = isPast ? formatTimestamp(nowMs + 60_000) : given;
-  const spellings = new Map(isPast ? [['expires_at', [guardOf(expiresAt), given] as const]] : []);
-  return withSpellings(patchSpec(snapshot, { spec: { expiresAt } }), 'snapshot', spellings);
+  const spellings = new Map(isPast ? [['expires_at', [shortHashOfField(expiresAt), given] as const]] : []);
+  return withVerbatimValues(patchSpec(snapshot, { spec: { expiresAt } }), 'snapshot', spellings);
 }
 
 async function getBoth(call: Call) {
@@ -160,12 +160,12 @@ async function listVolumes(given: Call): Promise<Reply> {
   const [volumes, taken, users, all] = await Promise.all([
     listObjects(call, storageVolumes),
     listSnapshots(call),
-    listUsers(call, listObjects),
+    listUsedByEntries(call, listObjects),
     listObjects(own, instances),
   ]);
   const rooted = new Set(
-    usersOf(
-      own.namespace === call.namespace ? users : await listUsers(own, listObjects),
+    usedByOf(
+      own.namespace === call.namespace ? users : await listUsedByEntries(own, listObjects),
       ({ disk }) => disk?.path === '/' && disk.pool === pool,
     ),
   );
@@ -200,12 +200,12 @@ async function listVolumes(given: Call): Promise<Reply> {
   );
 }
 
-async function updateVolume(call: Call, merge: Merge): Promise<void> {
+async function updateVolume(call: Call, merge: MergeRequestIntoView): Promise<void> {
   const volume = await getVolume(call);
   const body = merge(viewVolume(volume));
   const restore = body.text('restore');
   if (restore !== undefined) {
-    const users = viewVolume(volume, await listUsers(call, listObjects)).used_by;
+    const users = viewVolume(volume, await listUsedByEntries(call, listObjects)).used_by;
     const running = (await listObjects(call, instances)).filter((one) => shouldRun(one));
     // Without this check, the Operation would wait, and revert the volume whenever the instance stops.
     if (running.some(({ metadata }) => users.includes(pathOf(['instances', metadata.name], call.namespace))))
@@ -225,10 +225,10 @@ async function updateVolume(call: Call, merge: Merge): Promise<void> {
 /** The API would accept the deletion of a volume that is in use, and erase it at the next detach. LXD refuses. */
 async function deleteVolume(call: Call): Promise<Reply> {
   const volume = await getVolume(call);
-  if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
+  if (viewVolume(volume, await listUsedByEntries(call, listObjects)).used_by.length > 0)
     throw new LxdError(400, 'The storage volume is still in use');
   await removeAndWait(call, storageVolumes, volume);
-  return sync();
+  return syncResponse();
 }
 
 async function createSnapshot(call: Call): Promise<Reply> {

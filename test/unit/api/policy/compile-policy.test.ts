@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import { nicOfPort } from '../../../../src/api/policy/nic-of-port.ts';
-import { compilePolicy, isGuarded } from '../../../../src/api/policy/compile-policy.ts';
+import { compilePolicy, mayNicHaveAclRules } from '../../../../src/api/policy/compile-policy.ts';
 import { flattenTiers, type CompiledPolicy } from '../../../../src/api/policy/compiled-policy.ts';
 import { evaluatePacket } from '../../../../src/api/policy/evaluate-packet.ts';
 import { mergeSubnets } from '../../../../src/base/net/address-ranges.ts';
@@ -56,7 +56,7 @@ describe('api/policy/compile-policy', () => {
   it('finds the NICs with ACLs without compiling the rules', () => {
     for (const sources of aclScenes.map(castSources)) {
       const grouped = compilePolicy(sources).groups.flatMap(({ nics }) => nics);
-      const guarded = sources.nics.filter((nic) => isGuarded(nic, sources)).map(({ id }) => id);
+      const guarded = sources.nics.filter((nic) => mayNicHaveAclRules(nic, sources)).map(({ id }) => id);
       assert.deepEqual(guarded.toSorted(), grouped.toSorted());
     }
   });

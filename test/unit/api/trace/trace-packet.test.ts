@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import { tracePacket, type Trace } from '../../../../src/api/trace/trace-packet.ts';
-import { listTraceNics, type TraceNic, type TraceWorld } from '../../../../src/api/trace/trace-world.ts';
+import { listTraceNics, type TraceNic, type TraceInputs } from '../../../../src/api/trace/trace-inputs.ts';
 import { buildCondition, buildInstance, buildNetwork, buildProfile } from '../../../support/build-objects.ts';
 import { addressOf, describeAclCases } from '../../../support/policy/acl-contract.ts';
 import {
@@ -28,7 +28,7 @@ interface Setting extends Partial<PolicyObjects> {
 const vxlan: Spec = { bridge: { mode: 'vxlan' } };
 const ovn: Spec = { type: 'ovn', ovn: { uplink: 'up' } };
 
-function buildWorld({ lan = vxlan, far, forwards = [], nics, ...objects }: Setting): TraceWorld {
+function buildWorld({ lan = vxlan, far, forwards = [], nics, ...objects }: Setting): TraceInputs {
   const status = {
     ipv4Address: castNetwork.ipv4,
     ipv6Address: castNetwork.ipv6,
@@ -66,7 +66,7 @@ describe('api/trace/trace-packet', () => {
     ['OVN', ovn],
   ] as const) {
     describe(`the table of ACLs on ${name}`, () => {
-      let world: TraceWorld;
+      let world: TraceInputs;
       describeAclCases(
         () => ({
           apply: (objects) => Promise.resolve(void (world = buildWorld({ ...objects, lan }))),

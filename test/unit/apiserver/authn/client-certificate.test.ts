@@ -4,12 +4,12 @@ import {
   createCertificateAuthenticator,
   type CertificateAuthenticatorDeps,
 } from '../../../../src/apiserver/authn/client-certificate.ts';
-import type { Certified } from '../../../../src/base/net/read-peer-certificate.ts';
+import type { PeerCertificateSource } from '../../../../src/base/net/read-peer-certificate.ts';
 import { createTestPki, type IssuedCertificate, type TestPki } from '../../../support/certificates.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 /** A connection whose client has proven that it holds the key of this certificate. */
-function connectionWith({ certPem }: Pick<IssuedCertificate, 'certPem'>): Certified {
+function connectionWith({ certPem }: Pick<IssuedCertificate, 'certPem'>): PeerCertificateSource {
   return { getPeerCertificate: () => new X509Certificate(certPem) };
 }
 

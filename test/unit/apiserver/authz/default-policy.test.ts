@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
-import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../../../../src/apiserver/authz/find-uncovered-permissions.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const manifest = join(import.meta.dirname, '../../../../manifests/default/20-roles.yaml');
@@ -27,7 +27,7 @@ describe('apiserver/authz/default-policy', () => {
         await store.commit({ conditions: [], operations: [operation] });
       }
       const after = policies.rulesOf(role, undefined) ?? [];
-      assert.deepEqual([findUncovered(before, after), findUncovered(after, before)], [[], []]);
+      assert.deepEqual([findUncoveredPermissions(before, after), findUncoveredPermissions(after, before)], [[], []]);
     });
   }
 });

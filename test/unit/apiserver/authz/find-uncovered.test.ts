@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../../../../src/apiserver/authz/find-uncovered-permissions.ts';
 import { ruleCovers, type Attributes, type PolicyRule } from '../../../../src/apiserver/authz/policy-rule.ts';
 
 const some = (...words: string[]) => fc.subarray(words, { maxLength: 2 });
@@ -34,13 +34,13 @@ function listPermissions({
   ]);
 }
 
-describe('apiserver/authz/find-uncovered', () => {
+describe('apiserver/authz/find-uncovered-permissions', () => {
   it('finds exactly the permissions that the authorizer would refuse', () => {
     const property = fc.property(rules, rules, (wanted, held) => {
       const refused = wanted
         .flatMap(listPermissions)
         .filter((one) => !held.some((rule) => ruleCovers(rule, one)));
-      assert.equal(findUncovered(wanted, held).length, Math.min(refused.length, 100));
+      assert.equal(findUncoveredPermissions(wanted, held).length, Math.min(refused.length, 100));
     });
     fc.assert(property, { numRuns: 3_000, seed: 1 });
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../../../../src/apiserver/authz/find-uncovered-permissions.ts';
 import { type PolicyRule, ruleCovers } from '../../../../src/apiserver/authz/policy-rule.ts';
 
 const buildRule = (rule: Partial<PolicyRule>): PolicyRule => ({
@@ -112,7 +112,7 @@ describe('apiserver/authz/policy-rule', () => {
   ];
   for (const { name, wanted, missing } of grants) {
     it(name, () => {
-      assert.equal(findUncovered([buildRule(wanted)], held).length, missing);
+      assert.equal(findUncoveredPermissions([buildRule(wanted)], held).length, missing);
     });
   }
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
 import { createAuthorizer, type Authorizer } from '../../../../src/apiserver/authz/authorizer.ts';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
-import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
+import { findUncoveredPermissions } from '../../../../src/apiserver/authz/find-uncovered-permissions.ts';
 import { buildInstanceRules, findRole } from '../../../../src/cli/auth/ready-roles.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { readDefinitions } from '../../../support/kinds.ts';
@@ -164,7 +164,7 @@ describe('apiserver/authz: the ready-made roles', () => {
       .map((rule) => ({ apiGroups: [], resources: [], resourceNames: [], nonResourceURLs: [], ...rule }));
     assert(rules.length > 20);
     assert.deepEqual(
-      findUncovered(rules, authorizer.rulesFor({ name: 'blue-manager', groups: [] }, 'blue')),
+      findUncoveredPermissions(rules, authorizer.rulesFor({ name: 'blue-manager', groups: [] }, 'blue')),
       [],
     );
   });

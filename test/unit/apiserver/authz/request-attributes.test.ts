@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { pinnedName } from '../../../../src/apiserver/authz/request-attributes.ts';
+import { nameFromFieldSelector } from '../../../../src/apiserver/authz/request-attributes.ts';
 
 describe('apiserver/authz/request-attributes', () => {
   const selectors = [
@@ -13,7 +13,7 @@ describe('apiserver/authz/request-attributes', () => {
   ];
   for (const { selector, want } of selectors) {
     it(`finds the name that ${selector} pins`, () => {
-      assert.equal(pinnedName(new URLSearchParams({ fieldSelector: selector })), want);
+      assert.equal(nameFromFieldSelector(new URLSearchParams({ fieldSelector: selector })), want);
     });
   }
 });

@@ -3,7 +3,7 @@ import { CelBudget } from '../../../../src/apiserver/cel/cel-budget.ts';
 import { type CelType, celTypes, listOf, mapOf } from '../../../../src/apiserver/cel/cel-type.ts';
 import {
   CelDuration,
-  CelEntries,
+  CelConstructedMap,
   CelTimestamp,
   CelTypeValue,
   CelUint,
@@ -106,7 +106,7 @@ export function readValue(json: JsonValue): CelValue {
       return ((content as { values?: readonly JsonValue[] }).values ?? []).map(readValue);
     case 'mapValue': {
       const { entries = [] } = content as { entries?: readonly { key: JsonValue; value: JsonValue }[] };
-      return new CelEntries(entries.map(({ key, value }) => [readValue(key), readValue(value)] as const));
+      return new CelConstructedMap(entries.map(({ key, value }) => [readValue(key), readValue(value)] as const));
     }
     case 'objectValue': {
       const { value } = content as { '@type': string; value: string };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import {
-  type BodyHold,
+  type BodyMemoryReservation,
   type BodySender,
   bodyQuotas,
   createBodyBudget,
@@ -10,7 +10,7 @@ import {
 const step = 64 * 1024;
 
 /** Bytes that were taken until it was refused, and why. */
-function fill(hold: BodyHold): { readonly bytes: number; readonly reason: string | undefined } {
+function fill(hold: BodyMemoryReservation): { readonly bytes: number; readonly reason: string | undefined } {
   for (let bytes = 0; ; bytes += step) {
     try {
       hold.take(step);
@@ -22,7 +22,7 @@ function fill(hold: BodyHold): { readonly bytes: number; readonly reason: string
 }
 
 describe('apiserver/flow/body-budget', () => {
-  const open = (sender: BodySender, address: string, budget = createBodyBudget()): BodyHold => {
+  const open = (sender: BodySender, address: string, budget = createBodyBudget()): BodyMemoryReservation => {
     const hold = budget.open(address);
     hold.countAs(sender);
     return hold;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { encodeFields, parseFields } from '../../../../src/apiserver/managed-fields/sets/fields-v1.ts';
 import { typeOf } from '../../../../src/apiserver/managed-fields/typed/field-type.ts';
-import { retypeFields } from '../../../../src/apiserver/managed-fields/typed/retype-fields.ts';
+import { adaptFieldsToSchema } from '../../../../src/apiserver/managed-fields/typed/adapt-fields-to-schema.ts';
 import type { OpenApiSchema } from '../../../../src/apiserver/schema/open-api-schema.ts';
 
 const text: OpenApiSchema = { type: 'string' };
@@ -10,7 +10,7 @@ const schema = (whole: OpenApiSchema): OpenApiSchema => ({
   properties: { spec: { type: 'object', properties: { whole, other: { type: 'object' } } } },
 });
 
-describe('apiserver/managed-fields/typed/retype-fields', () => {
+describe('apiserver/managed-fields/typed/adapt-fields-to-schema', () => {
   const cases = [
     {
       name: 'makes a list that became atomic one field',
@@ -35,7 +35,7 @@ describe('apiserver/managed-fields/typed/retype-fields', () => {
     it(name, () => {
       const set = parseFields(fields);
       assert.ok(set !== undefined);
-      assert.deepEqual(encodeFields(retypeFields(set, typeOf(schema(type)))), want);
+      assert.deepEqual(encodeFields(adaptFieldsToSchema(set, typeOf(schema(type)))), want);
     });
   }
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { findOwners } from '../../../../src/apiserver/registry/find-owners.ts';
+import { findManagedFieldsRange } from '../../../../src/apiserver/registry/find-managed-fields-range.ts';
 
-describe('apiserver/registry/find-owners', () => {
+describe('apiserver/registry/find-managed-fields-range', () => {
   it('cuts out managedFields of the metadata, wherever they stand and whatever stands around them', () => {
     const lure = fc.constantFrom('"managedFields":[', '\\', '],"', '}', 'ü');
     const value = fc.oneof(fc.jsonValue(), lure, fc.record({ managedFields: fc.array(lure) }));
@@ -16,7 +16,7 @@ describe('apiserver/registry/find-owners', () => {
         const metadata = Object.fromEntries(others.toSpliced(nameAt, 0, ['name', 'a']));
         const { managedFields: _owners, ...bare } = metadata;
         const bytes = Buffer.from(JSON.stringify({ metadata, managedFields: [1] }));
-        const [from, to] = findOwners(bytes, '{"metadata":{'.length);
+        const [from, to] = findManagedFieldsRange(bytes, '{"metadata":{'.length);
         const cut = Buffer.concat([bytes.subarray(0, from), bytes.subarray(to)]).toString();
         assert.equal(cut, JSON.stringify({ metadata: bare, managedFields: [1] }));
       }),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { createObjectCodec, keptDecoded } from '../../../../src/apiserver/registry/object-codec.ts';
+import { createObjectCodec, decodeCacheSize } from '../../../../src/apiserver/registry/object-codec.ts';
 import type { ResourceKind } from '../../../../src/apiserver/registry/resource-kind.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import { createTabulator } from '../../../../src/apiserver/table/table.ts';
-import { joinList, joinTable } from '../../../../src/apiserver/verbs/read/join-list.ts';
+import { encodeListFromStoredBytes, encodeTableFromStoredBytes } from '../../../../src/apiserver/verbs/read/encode-list-from-stored-bytes.ts';
 import type { StoredEntry } from '../../../../src/consensus/store/store.ts';
 import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
@@ -43,7 +43,7 @@ const objects = fc.array(
   { maxLength: 5 },
 );
 
-describe('apiserver/verbs/read/join-list', () => {
+describe('apiserver/verbs/read/encode-list-from-stored-bytes', () => {
   it('writes what building the list and encoding it would write', () => {
     fc.assert(
       fc.property(objects, versions, fc.boolean(), (all, storedVersion, hidesOwners) => {
@@ -57,7 +57,7 @@ describe('apiserver/verbs/read/join-list', () => {
         const items = entries.map((entry) => kind.codec.decode(entry));
         const metadata = { resourceVersion: '9' };
         const list = { kind: 'FooList', apiVersion, metadata, items };
-        assert.deepEqual(parse(joinList(entries, metadata, kind)), parse(JSON.stringify(list)));
+        assert.deepEqual(parse(encodeListFromStoredBytes(entries, metadata, kind)), parse(JSON.stringify(list)));
         for (const includeObject of includes) {
           const request = {
             includeObject,
@@ -66,7 +66,7 @@ describe('apiserver/verbs/read/join-list', () => {
             now: Date.parse('2026-01-02T00:00:00Z'),
           };
           const table = kind.tabulator.table(items, metadata, request);
-          const joined = parse(joinTable(entries, metadata, kind, request));
+          const joined = parse(encodeTableFromStoredBytes(entries, metadata, kind, request));
           assert.deepEqual(joined, parse(JSON.stringify(table)));
         }
       }),
@@ -75,7 +75,7 @@ describe('apiserver/verbs/read/join-list', () => {
 
   it("does not cache a table that exceeds the cache's size", () => {
     const kind = buildFoos();
-    const entries = Array.from({ length: keptDecoded + 1 }, (_, index): StoredEntry => {
+    const entries = Array.from({ length: decodeCacheSize + 1 }, (_, index): StoredEntry => {
       const metadata = { name: `foo-${index}`, creationTimestamp: '2026-01-01T00:00:00Z' };
       const value = kind.codec.encode({ apiVersion, kind: 'Foo', metadata, spec: { size: index } });
       return { key: `${kind.prefix}foo-${index}`, value, revision: index + 1 };
@@ -86,7 +86,7 @@ describe('apiserver/verbs/read/join-list', () => {
     const kept = kind.codec.decode(first);
     const now = Date.parse('2026-01-02T00:00:00Z');
     const request = { includeObject: 'Metadata', apiVersion: tableVersion, now } as const;
-    const table = parse(joinTable(entries, {}, kind, request)) as { rows: { cells: unknown[] }[] };
+    const table = parse(encodeTableFromStoredBytes(entries, {}, kind, request)) as { rows: { cells: unknown[] }[] };
     assert.deepEqual(
       table.rows.map(({ cells }) => cells[1]),
       entries.map((_, index) => index),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { RecentLines } from '../../../../src/apiserver/verbs/watch/recent-lines.ts';
+import { EncodedEventCache } from '../../../../src/apiserver/verbs/watch/encoded-event-cache.ts';
 import type { Change } from '../../../../src/consensus/store/store.ts';
 
 const changeAt = (revision: number): Change => ({
@@ -8,9 +8,9 @@ const changeAt = (revision: number): Change => ({
   revision,
 });
 
-describe('apiserver/verbs/watch/recent-lines', () => {
+describe('apiserver/verbs/watch/encoded-event-cache', () => {
   it('encodes an event once for all watchers', () => {
-    const lines = new RecentLines();
+    const lines = new EncodedEventCache();
     const change = changeAt(1);
     let encoded = 0;
     const encode = (): Buffer => Buffer.from(String((encoded += 1)));
@@ -19,12 +19,12 @@ describe('apiserver/verbs/watch/recent-lines', () => {
   });
 
   it('retains no memory beyond the event', () => {
-    const line = new RecentLines().get(changeAt(1), 'ADDED', () => Buffer.from('a view of a shared block'));
+    const line = new EncodedEventCache().get(changeAt(1), 'ADDED', () => Buffer.from('a view of a shared block'));
     assert.equal(line.buffer.byteLength, line.byteLength);
   });
 
   it('keeps the events of one change apart by their type', () => {
-    const lines = new RecentLines();
+    const lines = new EncodedEventCache();
     const change = changeAt(1);
     const first = lines.get(change, 'ADDED', () => Buffer.from('added'));
     const second = lines.get(change, 'DELETED', () => Buffer.from('deleted'));
@@ -36,7 +36,7 @@ describe('apiserver/verbs/watch/recent-lines', () => {
     ['big', 300_000, 8],
   ] as const) {
     it(`forgets the oldest of ${name} events, and knows the newest`, () => {
-      const lines = new RecentLines();
+      const lines = new EncodedEventCache();
       const changes = Array.from({ length: count }, (_, index) => changeAt(index));
       const encode = (): Buffer => Buffer.alloc(bytes);
       const kept = changes.map((change) => lines.get(change, 'ADDED', encode));

@@ -4,7 +4,7 @@ import { validateSetup } from '../../../../src/cli/cloud/validate-setup.ts';
 import { promptForSetup } from '../../../../src/cli/cloud/prompt-for-setup.ts';
 import { formatPlan, planCloud } from '../../../../src/cli/cloud/plan.ts';
 import { parseCloudPreseed } from '../../../../src/cli/cloud/preseed.ts';
-import type { CloudHost, Survey } from '../../../../src/cli/cloud/survey.ts';
+import type { CloudHost, CloudInventory } from '../../../../src/cli/cloud/survey.ts';
 import { setupFromPreseed } from '../../../../src/cli/cloud/setup-from-preseed.ts';
 import type { CloudSetup } from '../../../../src/cli/cloud/setup.ts';
 import type { Prompter } from '../../../../src/cli/init/prompter.ts';
@@ -54,7 +54,7 @@ function host(name: string, differences: Partial<CloudHost> = {}): CloudHost {
   };
 }
 
-function surveyOf(differences: Partial<Survey> = {}): Survey {
+function surveyOf(differences: Partial<CloudInventory> = {}): CloudInventory {
   const devices = {
     root: { type: 'disk', disk: { path: '/', pool: 'local' } },
     eth0: { type: 'nic', nic: { network: 'musterbr0' } },
@@ -73,7 +73,7 @@ function surveyOf(differences: Partial<Survey> = {}): Survey {
 }
 
 /** The plan, or what is wrong. */
-function evaluate(desired: CloudSetup, survey: Survey): string {
+function evaluate(desired: CloudSetup, survey: CloudInventory): string {
   return (
     validateSetup(desired, survey).join('\n') ||
     formatPlan(planCloud(desired, survey)).replaceAll(/^ +/gm, '')
@@ -174,7 +174,7 @@ describe('cli/cloud: a preseed', () => {
   const older = (programs: object) =>
     surveyOf({ hosts: [host('a'), host('b', { programs: { ...host('').programs, ...programs } })] });
 
-  const cases: readonly (readonly [string, RegExp, Survey?])[] = [
+  const cases: readonly (readonly [string, RegExp, CloudInventory?])[] = [
     ['{}', /systems is missing/],
     ['systems: [{ name: a }, { name: a }]', /names a twice/],
     ['systems: [{ name: z }]', /z in the preseed is not an/],

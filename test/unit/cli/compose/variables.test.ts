@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createCharge } from '../../../../src/cli/compose/limits.ts';
+import { createSizeBudget } from '../../../../src/cli/compose/limits.ts';
 import { parseEnvFile } from '../../../../src/cli/compose/parse-env-file.ts';
 import { compose } from '../../../support/compose.ts';
 
 function parse(text: string): Record<string, string> {
   const shell = new Map([['SHELL', 'outer']]);
   const variables = new Map<string, string>();
-  const scope = { lookUp: (name: string) => shell.get(name), charge: createCharge(), note: () => undefined };
+  const scope = { lookUp: (name: string) => shell.get(name), charge: createSizeBudget(), note: () => undefined };
   parseEnvFile({ file: '.env', text }, scope, variables);
   return Object.fromEntries(variables);
 }

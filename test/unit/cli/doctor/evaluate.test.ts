@@ -7,11 +7,11 @@ import {
   warning,
   type Finding,
 } from '../../../../src/cli/doctor/finding.ts';
-import { evaluateCluster, type ClusterReading } from '../../../../src/cli/doctor/evaluate-cluster.ts';
-import { evaluateHost, type HostReading } from '../../../../src/cli/doctor/evaluate-host.ts';
+import { evaluateCluster, type ClusterFacts } from '../../../../src/cli/doctor/evaluate-cluster.ts';
+import { evaluateHost, type HostFacts } from '../../../../src/cli/doctor/evaluate-host.ts';
 import { buildCondition, buildInstance, buildMember } from '../../../support/build-objects.ts';
 
-const soundHost: HostReading = {
+const soundHost: HostFacts = {
   isRoot: true,
   missingPrivileges: [],
   missingPackages: [],
@@ -24,7 +24,7 @@ const soundHost: HostReading = {
   member: { name: 'n1', address: '192.0.2.1:8443' },
   isListening: true,
 };
-const soundCluster: ClusterReading = {
+const soundCluster: ClusterFacts = {
   cluster: {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Cluster',
@@ -76,7 +76,7 @@ describe('cli/doctor', () => {
     assert.deepEqual(evaluate('6.12.9+bpo-amd64'), []);
   });
 
-  const hosts: readonly [string, Partial<HostReading>, RegExp | undefined][] = [
+  const hosts: readonly [string, Partial<HostFacts>, RegExp | undefined][] = [
     ['a sound host', {}, undefined],
     ['no skopeo', { missingForApplications: ['skopeo'] }, /^warning applications: .* need: skopeo$/],
     ['missing packages', { missingPackages: ['lxc'] }, /^bad packages: missing: lxc$/],
@@ -155,7 +155,7 @@ describe('cli/doctor', () => {
       conditions: [buildCondition(type, { status: 'False', message: `${lastRunStatus}, not ${type}` })],
     },
   });
-  const clusters: readonly [string, Partial<ClusterReading>, readonly RegExp[]][] = [
+  const clusters: readonly [string, Partial<ClusterFacts>, readonly RegExp[]][] = [
     ['a sound cluster', {}, []],
     [
       'a database without a leader',

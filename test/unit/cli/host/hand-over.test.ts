@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { findFreePort } from '../../../../scripts/lab/find-free-port.ts';
-import { fetchKubeconfig, offerKubeconfig } from '../../../../src/cli/host/hand-over.ts';
+import { fetchKubeconfig, offerKubeconfig } from '../../../../src/cli/host/kubeconfig-handover.ts';
 
 describe('cli/host: the hand-over of a kubeconfig', () => {
   it('is served only to a client with the key, until it has confirmed the receipt', async () => {

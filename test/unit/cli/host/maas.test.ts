@@ -3,10 +3,10 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { describeError } from '../../../../src/base/describe-error.ts';
-import { bringUp, type Goal } from '../../../../src/cli/host/bring-up.ts';
+import { provisionHost, type ProvisioningGoal } from '../../../../src/cli/host/provision-host.ts';
 import type { HostRecord } from '../../../../src/cli/host/host-record.ts';
-import { askMaas } from '../../../../src/cli/host/maas/ask-maas.ts';
-import { openMaasSource, type MaasOptions } from '../../../../src/cli/host/maas/maas-source.ts';
+import { callMaasApi } from '../../../../src/cli/host/maas/call-maas-api.ts';
+import { createMaasHostProvider, type MaasOptions } from '../../../../src/cli/host/maas/maas-source.ts';
 import { maasKey, startMaas, type MaasMachine, type TestMaas } from '../../../support/servers/maas-server.ts';
 
 const token = randomBytes(120).toString('base64');
@@ -48,7 +48,7 @@ describe('cli/host: machines of MAAS', () => {
       assert(!world.told.join().includes(secret), world.told.join('\n'));
   });
 
-  const open = (requests?: MaasOptions) => openMaasSource({ url: maas.url, key: maasKey }, requests);
+  const open = (requests?: MaasOptions) => createMaasHostProvider({ url: maas.url, key: maasKey }, requests);
 
   /** With a clock that does not wait. */
   async function make({
@@ -62,14 +62,14 @@ describe('cli/host: machines of MAAS', () => {
       now: () => nowMs,
       sleep: (ms: number) => Promise.resolve(void (nowMs += ms)),
     };
-    const goal: Goal = {
+    const goal: ProvisioningGoal = {
       buildUserData: () => Promise.resolve(`${token} ${(world.tokens += 1)}`),
       findMissing: ({ addresses = [] }) => Promise.resolve(joins && addresses.length > 0 ? undefined : ''),
       isUnderway: () => Promise.resolve(world.isMember),
       forget: () => Promise.resolve(void (world.isForgotten = true)),
     };
     const report = (line: string) => void world.told.push(line);
-    return bringUp(host, goal, { source: await open(requests), clock, report, endMs: 150_000, keepsFailed });
+    return provisionHost(host, goal, { source: await open(requests), clock, report, endMs: 150_000, keepsFailed });
   }
 
   /** The next so many answers to that operation are spoilt, after it has taken effect. */
@@ -208,11 +208,11 @@ describe('cli/host: machines of MAAS', () => {
 
   it('does not wait forever for the rest of an answer', async () => {
     spoil('read', (response) => response.write('['));
-    const asked = askMaas({ url: maas.url, key: maasKey }, { path: 'machines/' }, 200);
+    const asked = callMaasApi({ url: maas.url, key: maasKey }, { path: 'machines/' }, 200);
     assert.match(await asked.then(() => 'taken', describeError), /timeout/);
   });
 
   it('is refused with another secret', async () => {
-    await assert.rejects(openMaasSource({ url: maas.url, key: `${maasKey}x` }), /401 \(the key was rejected/);
+    await assert.rejects(createMaasHostProvider({ url: maas.url, key: `${maasKey}x` }), /401 \(the key was rejected/);
   });
 });

@@ -3,14 +3,14 @@ import { randomUUID } from 'node:crypto';
 import { instances, storageVolumes } from '../../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import type { HostRecord } from '../../../../src/cli/host/host-record.ts';
-import { HostRefused } from '../../../../src/cli/host/host-source.ts';
-import { requireSamePlace } from '../../../../src/cli/host/open-source.ts';
-import { buildMachine, type MachineShape } from '../../../../src/cli/host/vm/build-machine.ts';
-import { openMachineSource } from '../../../../src/cli/host/vm/machine-source.ts';
+import { HostRequestRefusedError } from '../../../../src/cli/host/host-provider.ts';
+import { requireSameHostProvider } from '../../../../src/cli/host/open-source.ts';
+import { buildHostVmObjects, type HostVmSpec } from '../../../../src/cli/host/vm/build-host-vm-objects.ts';
+import { createVmHostProvider } from '../../../../src/cli/host/vm/machine-source.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const host: HostRecord = { name: 'h1', source: 'vm', claim: randomUUID(), placeId: 'uid-1', place: 'there' };
-const shape: MachineShape = {
+const shape: HostVmSpec = {
   namespace: 'lab',
   image: 'debian',
   cpus: 2,
@@ -23,14 +23,14 @@ const shape: MachineShape = {
   profiles: [],
   target: undefined,
 };
-const own = buildMachine(host, shape, 'first');
+const own = buildHostVmObjects(host, shape, 'first');
 
 async function open(objects: readonly KubernetesObject[]) {
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'lab', uid: 'uid-1' } };
   const clusterApi = new MemoryClusterApi([namespace]);
   for (const object of objects) await clusterApi.create({ ...instances, kind: object.kind }, object as never); // by its kind
   const endpoint = { server: 'https://outer', caPem: '' };
-  const source = await openMachineSource(
+  const source = await createVmHostProvider(
     { clusterApi, endpoint, namespace: 'lab', signal: AbortSignal.timeout(2_000) },
     shape,
   );
@@ -55,11 +55,11 @@ describe('cli/host: virtual machines', () => {
 
   it('neither adopts nor deletes an unrelated object of the same name', async () => {
     const { source, listNames } = await open([
-      buildMachine({ ...host, claim: randomUUID() }, shape, '').instance,
+      buildHostVmObjects({ ...host, claim: randomUUID() }, shape, '').instance,
     ]);
     await assert.rejects(
       source.start(host, ''),
-      (error) => error instanceof HostRefused && error.message.includes('Instance h1 already exists'),
+      (error) => error instanceof HostRequestRefusedError && error.message.includes('Instance h1 already exists'),
     );
     await source.remove(host);
     assert.deepEqual(await listNames(), ['h1']);
@@ -73,9 +73,9 @@ describe('cli/host: virtual machines', () => {
 
   it('does not look for a host in another cluster than its own', async () => {
     const { source } = await open([]);
-    requireSamePlace(host, source);
+    requireSameHostProvider(host, source);
     assert.throws(
-      () => requireSamePlace({ ...host, placeId: 'uid-2' }, source),
+      () => requireSameHostProvider({ ...host, placeId: 'uid-2' }, source),
       /name that cluster with --on/,
     );
   });

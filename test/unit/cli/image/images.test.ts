@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { nameRemoteImage, parseRemoteWord } from '../../../../src/api/image/remote-word.ts';
-import { nameAfter } from '../../../../src/cli/image/import.ts';
-import { isAbout } from '../../../../src/cli/image/images.ts';
+import { nameRemoteImage, parseRemoteImageRef } from '../../../../src/api/image/remote-image-ref.ts';
+import { imageNameFromPath } from '../../../../src/cli/image/import.ts';
+import { matchesImageFilter } from '../../../../src/cli/image/images.ts';
 import { findByFingerprint } from '../../../../src/cli/image/image-access.ts';
 import { buildImage } from '../../../support/build-objects.ts';
 
@@ -13,12 +13,12 @@ describe('cli/image', () => {
   };
   for (const [word, want] of Object.entries(words)) {
     it(`names the image ${word} ${want}`, () => {
-      assert.equal(nameRemoteImage(parseRemoteWord(word) ?? { remote: '', alias: '' }), want);
+      assert.equal(nameRemoteImage(parseRemoteImageRef(word) ?? { remote: '', alias: '' }), want);
     });
   }
 
   it('takes a word without a colon for the name of an image', () => {
-    assert.equal(parseRemoteWord('busybox'), undefined);
+    assert.equal(parseRemoteImageRef('busybox'), undefined);
   });
 
   const files = {
@@ -29,7 +29,7 @@ describe('cli/image', () => {
   };
   for (const [file, want] of Object.entries(files)) {
     it(`calls the image in ${file} ${want}`, () => {
-      assert.equal(nameAfter(file), want);
+      assert.equal(imageNameFromPath(file), want);
     });
   }
 
@@ -42,7 +42,7 @@ describe('cli/image', () => {
   ];
   for (const [word, want] of cases) {
     it(`${want ? 'lists' : 'leaves out'} an image of Debian for ${word}`, () => {
-      assert.equal(isAbout(word, ['debian/13', ''], { os: 'Debian' }), want);
+      assert.equal(matchesImageFilter(word, ['debian/13', ''], { os: 'Debian' }), want);
     });
   }
 

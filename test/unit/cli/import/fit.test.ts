@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
-import { fitInstance, type FitFlags, type Here } from '../../../../src/cli/import/fit-instance.ts';
-import { fitSnapshots } from '../../../../src/cli/import/fit-snapshots.ts';
+import { adaptInstanceToCluster, type AdaptInstanceFlags, type ExistingClusterObjects } from '../../../../src/cli/import/adapt-instance-to-cluster.ts';
+import { adaptImportedSnapshots } from '../../../../src/cli/import/adapt-imported-snapshots.ts';
 import type { LxdInstance } from '../../../../src/lxd/lxd-objects.ts';
 
 describe('an instance of elsewhere in this cluster', () => {
@@ -16,7 +16,7 @@ describe('an instance of elsewhere in this cluster', () => {
       },
     },
   };
-  const cluster: Here = {
+  const cluster: ExistingClusterObjects = {
     profiles: [usual],
     networks: ['musterbr0', 'lan'],
     pools: ['local', 'fast'],
@@ -26,8 +26,8 @@ describe('an instance of elsewhere in this cluster', () => {
   const eth0 = { type: 'nic', network: 'lxdbr0' };
   const root = { type: 'disk', path: '/', pool: 'tank' };
   const data = { type: 'disk', path: '/srv', pool: 'tank', source: 'data' };
-  const fit = (instance: Partial<LxdInstance>, flags: Partial<FitFlags> = {}, here = cluster) =>
-    fitInstance(
+  const fit = (instance: Partial<LxdInstance>, flags: Partial<AdaptInstanceFlags> = {}, here = cluster) =>
+    adaptInstanceToCluster(
       {
         name: 'web',
         profiles: ['default'],
@@ -101,11 +101,11 @@ describe('snapshots of elsewhere', () => {
     ['soon', undefined],
   ] as const) {
     it(`expire ${want ?? 'never'} for ${said}`, () =>
-      assert.equal(fitSnapshots([{ name: 'a', expires_at: said }], nowMs).snapshots[0]?.expiresAt, want));
+      assert.equal(adaptImportedSnapshots([{ name: 'a', expires_at: said }], nowMs).snapshots[0]?.expiresAt, want));
   }
 
   it('get distinct names if their translated names collide', () => {
-    const { snapshots } = fitSnapshots([{ name: 'Old' }, { name: 'old' }], nowMs);
+    const { snapshots } = adaptImportedSnapshots([{ name: 'Old' }, { name: 'old' }], nowMs);
     assert.match(snapshots.map(({ name }) => name).join(), /^old-\w{4},old$/);
   });
 });

@@ -6,7 +6,7 @@ import { withoutHoles } from '../../../../src/base/tar/find-holes.ts';
 import { formatHeaders } from '../../../../src/base/tar/format-headers.ts';
 import { tarEnd, tarPadding } from '../../../../src/base/tar/header.ts';
 import { readEntries } from '../../../../src/base/tar/read-entries.ts';
-import { unshift, withAclsAsAttributes } from '../../../../src/cli/import/owners.ts';
+import { unshiftOwnerIds, withAclsAsAttributes } from '../../../../src/cli/import/owners.ts';
 import { keepTemplates } from '../../../../src/cli/import/lxd/split-disks.ts';
 import { parseLxdIndex, readIdRanges } from '../../../../src/cli/import/lxd/parse-index.ts';
 import { parsePctConfig } from '../../../../src/cli/import/parse-pct-config.ts';
@@ -65,7 +65,7 @@ describe('the index of an export of LXD or Incus', () => {
       ]);
     };
     const shifted = { ...describeFile('a', 0, []), uid: 1_000_033, gid: 7, records: records(1_000_005) };
-    const inside = unshift(shifted, readIdRanges({ 'volatile.last_state.idmap': `[${range}]` }));
+    const inside = unshiftOwnerIds(shifted, readIdRanges({ 'volatile.last_state.idmap': `[${range}]` }));
     assert.deepEqual([inside.uid, inside.gid, inside.records], [33, 7, records(5)]);
   });
 

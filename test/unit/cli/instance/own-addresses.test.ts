@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceDeviceNic, InstanceSpec } from '../../../../src/api/generated/instance.ts';
-import { withoutIdentity, withoutTakenAddresses } from '../../../../src/api/instance/without-history.ts';
+import { withoutMacAndIpAddresses, withoutTakenAddresses } from '../../../../src/api/instance/without-one-shot-requests.ts';
 
 const build = (nic: Partial<InstanceDeviceNic> = {}): InstanceSpec => ({
   devices: { eth0: { type: 'nic', nic: { network: 'lan', ...nic } } },
@@ -10,7 +10,7 @@ describe('the addresses of a copy or an import', () => {
   const reserved = [{ ipv4Address: '10.0.0.5' }, { ipv6Address: 'fd42::5' }, { hwaddr: '00:16:3e:00:00:01' }];
   for (const nic of reserved) {
     it(`drops ${Object.keys(nic).join()} beside the original`, () => {
-      assert.deepEqual(withoutIdentity(build(nic)), build());
+      assert.deepEqual(withoutMacAndIpAddresses(build(nic)), build());
       assert.deepEqual(withoutTakenAddresses(build(nic), [{}, build(nic)]), build());
     });
 

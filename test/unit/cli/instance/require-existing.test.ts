@@ -5,7 +5,7 @@ import {
   describeNotReadyAnywhere,
   requireExisting,
   requireNamespace,
-  type Named,
+  type NamesOfKind,
 } from '../../../../src/cli/instance/shared/require-existing.ts';
 import {
   buildCondition,
@@ -36,7 +36,7 @@ describe('cli/instance/shared/require-existing', () => {
     ]);
   });
 
-  const refused: readonly (readonly [Named, RegExp])[] = [
+  const refused: readonly (readonly [NamesOfKind, RegExp])[] = [
     [
       ['image', images, ['ubuntu:22.04']],
       /^image "ubuntu:22.04" does not exist in namespace default; available: busybox, old$/,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { Departures } from '../../../../src/consensus/membership/departures.ts';
+import { AnnouncedShutdowns } from '../../../../src/consensus/membership/departures.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 describe('consensus/membership/departures', () => {
   function start() {
     const clock = new FakeClock();
-    const departures = new Departures(clock);
+    const departures = new AnnouncedShutdowns(clock);
     const told: string[] = [];
     departures.subscribe(() => told.push([...departures.names].join()));
     return { clock, departures, told };

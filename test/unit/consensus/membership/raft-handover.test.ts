@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { silentLogger } from '../../../../src/base/logger.ts';
-import { Departures } from '../../../../src/consensus/membership/departures.ts';
+import { AnnouncedShutdowns } from '../../../../src/consensus/membership/departures.ts';
 import { RaftHandover } from '../../../../src/consensus/membership/raft-handover.ts';
 import type { DatabaseRole, Membership, Peer } from '../../../../src/consensus/membership/membership.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
@@ -16,7 +16,7 @@ const peerOf = (id: string): Peer => ({
 /** n1, with a vote, is about to stop; n2 is a stand-by. What is asked of others goes into `steps`. */
 function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateTakesMs: number }) {
   const clock = new FakeClock();
-  const departures = new Departures(clock);
+  const departures = new AnnouncedShutdowns(clock);
   const steps: string[] = [];
   const state = { leader: isLeading ? 'n1' : 'n2', roles: { n1: 'voter', n2: 'stand-by' } };
   if (!isLeading) state.roles.n2 = 'voter';

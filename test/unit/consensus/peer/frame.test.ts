@@ -12,13 +12,13 @@ import {
   encodeFailure,
   encodeRevisions,
   encodeTransaction,
-  type Encoded,
+  type EncodedMessage,
 } from '../../../../src/consensus/peer/messages.ts';
 import { ConsensusError } from '../../../../src/consensus/consensus-error.ts';
 import { put, remove } from '../../../support/contracts/store-contract.ts';
 
 function through(
-  encoded: Encoded,
+  encoded: EncodedMessage,
 ): readonly [Readonly<Record<string, unknown>> & { kind: 'push' }, Uint8Array] {
   const [frame] = new FrameReader().push(encodeFrame({ kind: 'push', ...encoded.fields }, encoded.payload));
   assert.ok(frame);

@@ -4,13 +4,13 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
-import { failoverCondition, heirAnnotation, parseFailoverScope } from '../../../../src/api/link/failover.ts';
+import { failoverCondition, failoverTargetAnnotation, parseFailoverScope } from '../../../../src/api/link/failover.ts';
 import * as replica from '../../../../src/api/link/replica.ts';
 import { runFailover } from '../../../../src/controllers/healing/take-over.ts';
 import { createFailoverCheck } from '../../../../src/hostagent/instance/start/failover-check.ts';
-import { reportStarts } from '../../../../src/membership/links/report-failover-scope.ts';
+import { reportStartableNamespaces } from '../../../../src/membership/links/report-failover-scope.ts';
 import { evaluateFailover, type FailoverFacts } from '../../../../src/reconcilers/clusterlink/failover.ts';
-import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
+import { testFenceDeviceStep } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildInstance, neverAborted, runStep } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
@@ -34,7 +34,7 @@ function buildLink(reason = 'Unreachable', said = 'Armed'): ClusterLink {
 }
 
 function buildShop(mode = 'standby', from = 'paris') {
-  const annotations = { ...stamp, [replica.replicaClusterAnnotation]: from, [heirAnnotation]: from };
+  const annotations = { ...stamp, [replica.replicaClusterAnnotation]: from, [failoverTargetAnnotation]: from };
   const labels = { [replica.replicaModeLabel]: mode };
   return {
     apiVersion: 'v1',
@@ -150,16 +150,16 @@ describe('failover: taking over', () => {
       },
       async switchOff({ metadata }: FenceDevice) {
         // A host that is switched on again at once must get no yes.
-        assert.deepEqual((await reportStarts(clusterApi, 'paris', neverAborted)).namespaces, []);
+        assert.deepEqual((await reportStartableNamespaces(clusterApi, 'paris', neverAborted)).namespaces, []);
         await cut?.(metadata.name, clusterApi);
         off.push(metadata.name);
       },
     };
-    assert.deepEqual(await reportStarts(clusterApi, 'paris', neverAborted), estate);
+    assert.deepEqual(await reportStartableNamespaces(clusterApi, 'paris', neverAborted), estate);
     await runFailover(tools, link, evaluateFailover(link, facts), neverAborted);
     const { status } = (await clusterApi.get(clusterLinks, { name: 'paris' })) ?? {};
     const shop = await clusterApi.get(namespaces, { name: 'shop' });
-    const heir = shop?.metadata.annotations?.[heirAnnotation] ?? '-';
+    const heir = shop?.metadata.annotations?.[failoverTargetAnnotation] ?? '-';
     const { reason } = findCondition(status, failoverCondition) ?? {};
     return `${reason} [${off.toSorted().join()}] ${replica.readReplicaState(shop).mode} ${heir}`;
   }
@@ -221,7 +221,7 @@ describe('failover: a device for a member of another cluster', () => {
         readPower: () => Promise.resolve('off' as const),
         awaitProbes: () => Promise.resolve(void (seen.link = after)),
       };
-      assert.match(await runStep(confirmed, buildDevice('n1'), deps), want);
+      assert.match(await runStep(testFenceDeviceStep, buildDevice('n1'), deps), want);
     });
   }
 
@@ -241,7 +241,7 @@ describe('failover: a device for a member of another cluster', () => {
         getLink: () => ({ ...buildLink(), status: { members: [...members] } }),
         readPower: () => Promise.resolve('on' as const),
       };
-      assert.match(await runStep(confirmed, buildDevice('n2', { generation: 2 }), deps), want);
+      assert.match(await runStep(testFenceDeviceStep, buildDevice('n2', { generation: 2 }), deps), want);
     });
   }
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
 import { createFenceAgents } from '../../../../src/controllers/healing/fence-agents.ts';
-import { createPowerCuts } from '../../../../src/controllers/healing/power-cuts.ts';
-import { confirmed } from '../../../../src/reconcilers/healing/fence-device.ts';
+import { createPowerFencer } from '../../../../src/controllers/healing/power-fencer.ts';
+import { testFenceDeviceStep } from '../../../../src/reconcilers/healing/fence-device.ts';
 import { buildCondition, buildMember, neverAborted, runStep } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
@@ -69,7 +69,7 @@ describe('controllers/healing: confirming a fence device', () => {
   for (const [name, device, isAlive, want] of cases) {
     it(`evaluates ${name}`, async () => {
       assert.match(
-        await runStep(confirmed, device, {
+        await runStep(testFenceDeviceStep, device, {
           ...openHost(),
           ...unlinked,
           getMember: () => lost,
@@ -81,7 +81,7 @@ describe('controllers/healing: confirming a fence device', () => {
   }
 });
 
-describe('controllers/healing/power-cuts', () => {
+describe('controllers/healing/power-fencer', () => {
   async function cut(devices: readonly FenceDevice[], host = openHost()): Promise<string> {
     const deps = {
       ...host,
@@ -89,7 +89,7 @@ describe('controllers/healing/power-cuts', () => {
       events: { record: () => undefined },
       devicesOf: () => devices,
     };
-    const cuts = createPowerCuts(deps, neverAborted);
+    const cuts = createPowerFencer(deps, neverAborted);
     cuts.ensure(lost);
     await new Promise(setImmediate);
     return `${host.power.isOn ? 'on' : 'off'} ${JSON.stringify(cuts.ensure(lost))}`;
@@ -127,7 +127,7 @@ describe('controllers/healing: a group of fence devices', () => {
       return Promise.resolve({ exitCode: 0, stderr: '' });
     });
     const tools = { clusterApi, clock: new FakeClock(), events: { record: () => undefined } };
-    const cuts = createPowerCuts({ ...agents, ...tools, devicesOf: () => devices }, neverAborted);
+    const cuts = createPowerFencer({ ...agents, ...tools, devicesOf: () => devices }, neverAborted);
     cuts.ensure(lost);
     await new Promise(setImmediate);
     const { switchedOffBy, problem } = cuts.ensure(lost);
@@ -170,7 +170,7 @@ describe('controllers/healing: a group of fence devices', () => {
         isAlive: () => true,
         listDevices: () => [inGroup('good'), partner],
       };
-      return runStep(confirmed, inGroup('good'), { ...openHost(), ...unlinked, ...world });
+      return runStep(testFenceDeviceStep, inGroup('good'), { ...openHost(), ...unlinked, ...world });
     };
     assert.match(await evaluate('a'), /Confirmed/);
     assert.match(await evaluate('z'), /GroupIncomplete/);

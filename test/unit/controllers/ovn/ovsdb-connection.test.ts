@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { connectToLeader, createSplitter } from '../../../../src/controllers/ovn/ovsdb-connection.ts';
+import { connectToLeader, createJsonMessageSplitter } from '../../../../src/controllers/ovn/ovsdb-connection.ts';
 
 describe('controllers/ovn/ovsdb-connection', () => {
   it('splits messages at any chunk boundary', () => {
     const messages = ['{"a":"}\\"{\\\\"}', '{"b":{"c":[]}}'];
     const text = messages.join('');
     for (let at = 0; at <= text.length; at += 1) {
-      const split = createSplitter();
+      const split = createJsonMessageSplitter();
       assert.deepEqual([...split(text.slice(0, at)), ...split(text.slice(at))], messages);
     }
   });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { nicHwaddr } from '../../../../src/api/instance/device-names.ts';
-import type { LiveReport, LiveRequest } from '../../../../src/api/link/live-transfer.ts';
+import type { LiveTransferReport, LiveTransferRequest } from '../../../../src/api/link/live-transfer.ts';
 import { describeError } from '../../../../src/base/describe-error.ts';
 import { moveLive } from '../../../../src/controllers/transfer/move-live.ts';
 import type { TransferContext } from '../../../../src/controllers/transfer/transfer-context.ts';
-import { Side } from '../../../../src/controllers/transfer/side.ts';
-import { evaluateLive, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
+import { TransferEndpoint } from '../../../../src/controllers/transfer/side.ts';
+import { findLiveMoveBlocker, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
 import { answerWith } from '../../../support/controllers/answer-with.ts';
 
@@ -19,14 +19,14 @@ const buildMachine = (spec: Instance['spec'] = {}, status: Instance['status'] = 
   });
 
 describe('controllers/transfer/move-live', () => {
-  const at = (step: LiveRequest['step'], state?: LiveReport['state'], of = run) =>
+  const at = (step: LiveTransferRequest['step'], state?: LiveTransferReport['state'], of = run) =>
     buildMachine({ hold: run, live: { step } }, { live: state && { run: of, state, message: state } });
 
   async function look(original: Instance, copy: Instance): Promise<string> {
     const deeds: string[] = [];
     const [source, target] = [original, copy].map((one) => {
       const api = answerWith([one], deeds);
-      return new Side({ own: api, linked: () => api }, undefined, 'default', neverAborted);
+      return new TransferEndpoint({ own: api, linked: () => api }, undefined, 'default', neverAborted);
     });
     const spec = { of: { kind: 'Instance', name: 'vm' }, to: 'rome', mode: 'Move', live: true };
     const status = { disks: [{ ...spec.of, uid: 'original' }] };
@@ -69,7 +69,7 @@ describe('reconcilers/transfer/live', () => {
     ['one with a volume', buildMachine({ devices }), /its volumes \(data\)/],
   ] as const;
   for (const [what, one, want] of cases)
-    it(`evaluates ${what}`, () => assert.match(evaluateLive(one, () => undefined) ?? '', want));
+    it(`evaluates ${what}`, () => assert.match(findLiveMoveBlocker(one, () => undefined) ?? '', want));
 
   it('keeps the MAC addresses, on the networks that the profiles there name', () => {
     const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;

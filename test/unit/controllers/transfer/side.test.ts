@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { Side } from '../../../../src/controllers/transfer/side.ts';
-import type { Disk } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
+import { TransferEndpoint } from '../../../../src/controllers/transfer/side.ts';
+import type { InstanceOrVolume } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import { buildInstance, buildVolume, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
@@ -9,8 +9,8 @@ describe('controllers/transfer/side: the instances that are read for one disk', 
   const web = buildInstance('web');
   const db = buildInstance('db', { spec: { devices } });
   const own = new MemoryClusterApi([web, db]);
-  const side = new Side({ own, linked: () => own }, undefined, 'default', neverAborted);
-  const cases: readonly (readonly [string, Disk | undefined, readonly string[]])[] = [
+  const side = new TransferEndpoint({ own, linked: () => own }, undefined, 'default', neverAborted);
+  const cases: readonly (readonly [string, InstanceOrVolume | undefined, readonly string[]])[] = [
     ['are no others for one without volumes', web, ['web']],
     ['are all for one whose volume others may name', db, ['db', 'web']],
     ['are all for a volume', buildVolume('web'), ['db', 'web']],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { listAnnouncements, type BgpWorld } from '../../../../src/hostagent/bgp/list-announcements.ts';
+import { listAnnouncements, type AnnouncementInputs } from '../../../../src/hostagent/bgp/list-announcements.ts';
 import { planSpeaker } from '../../../../src/hostagent/bgp/plan-speaker.ts';
 import { buildNetwork } from '../../../support/host/parent-lab.ts';
 
@@ -34,7 +34,7 @@ function forward(listenAddress: string, member: string, status: 'False' | 'True'
   };
 }
 
-function worldWith(changes: Partial<BgpWorld> = {}): BgpWorld {
+function worldWith(changes: Partial<AnnouncementInputs> = {}): AnnouncementInputs {
   return {
     memberName: 'm1',
     isEvacuated: false,
@@ -57,7 +57,7 @@ describe('hostagent/bgp: what a member announces', () => {
     status: { ...subnets, ovn: { uplink: 'up', ipv4Address: '192.0.2.50' } },
   };
   const uplink = buildNetwork('up', { type: 'physical', parent: 'eth1', bgp });
-  const cases: readonly (readonly [string, Network, Partial<BgpWorld>, string])[] = [
+  const cases: readonly (readonly [string, Network, Partial<AnnouncementInputs>, string])[] = [
     ['only subnets without NAT', lan(), {}, '2001:db8::/64'],
     [
       'the address that NAT gives',

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict';
 import { forceRemovalAnnotation } from '../../../../src/api/names.ts';
 import {
-  chooseLayout,
-  listLeaving,
-  planDefaults,
+  chooseReplicationLayout,
+  listLeavingOsds,
+  planPoolDefaults,
   planNoout,
   planPools,
-  planRule,
+  planCrushRule,
   planScrubs,
   planCephCommands,
-  type Layout,
-  type Order,
+  type ReplicationLayout,
+  type CephCommandArgs,
 } from '../../../../src/hostagent/ceph/plan.ts';
-import { isAtRest, summarize, type CephState } from '../../../../src/hostagent/ceph/read-report.ts';
+import { isSafeToRestartDaemon, summarize, type CephState } from '../../../../src/hostagent/ceph/read-report.ts';
 import { buildCeph, buildCephDisk } from '../../../support/build-objects.ts';
 
 const deletionTimestamp = '2026-01-01T00:00:00Z';
-const layoutOf = (text: string): Layout => ({
+const layoutOf = (text: string): ReplicationLayout => ({
   copies: Number(text[0]),
   failureDomain: text.endsWith('Disk') ? 'Disk' : 'Member',
 });
-const spell = (orders: readonly Order[]): string[] => orders.map((order) => order.join(' '));
+const spell = (orders: readonly CephCommandArgs[]): string[] => orders.map((order) => order.join(' '));
 
 /** `a1-` is down. */
 function stateOf(disks: string, differences: Partial<CephState> = {}): CephState {
@@ -58,7 +58,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
         status: { report: before && { by: 'a', ...layoutOf(before) } },
       });
       const objects = disks.split(' ').map((word) => buildCephDisk(word.slice(0, 2)));
-      assert.deepEqual(chooseLayout(cluster, objects, stateOf(disks)), want && layoutOf(want));
+      assert.deepEqual(chooseReplicationLayout(cluster, objects, stateOf(disks)), want && layoutOf(want));
     });
 
   it('updates the pools too, except settings that a user has changed', () => {
@@ -74,12 +74,12 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       },
     });
     const layout = layoutOf('1 Disk');
-    assert.deepEqual(spell([...planRule(layout, state), ...planPools(layout, state)]), [
+    assert.deepEqual(spell([...planCrushRule(layout, state), ...planPools(layout, state)]), [
       'osd crush rule create-replicated muster_by_disk default osd',
       'osd pool set ours crush_rule muster_by_disk',
       'osd pool set ours size 1 --yes-i-really-mean-it',
     ]);
-    assert.match(spell(planDefaults(layoutOf('2 Member'), state)).join(), /crush_rule 0,.*default_size 2$/);
+    assert.match(spell(planPoolDefaults(layoutOf('2 Member'), state)).join(), /crush_rule 0,.*default_size 2$/);
   });
 
   const seated = (names: string) =>
@@ -104,7 +104,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       annotations: { [forceRemovalAnnotation]: 'true' },
     });
     assert.deepEqual(
-      listLeaving([...disks, forced], state.osdmap).map(({ mayHoldData }) => mayHoldData),
+      listLeavingOsds([...disks, forced], state.osdmap).map(({ mayHoldData }) => mayHoldData),
       [true, false],
     );
   });
@@ -167,7 +167,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     ],
   ] as const)
     it(`decides whether Ceph is idle when ${what} is missing`, () => {
-      assert.deepEqual([isAtRest(state), summarize(state).data], want);
+      assert.deepEqual([isSafeToRestartDaemon(state), summarize(state).data], want);
     });
 });
 

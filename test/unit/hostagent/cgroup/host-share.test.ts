@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { computeShare } from '../../../../src/hostagent/cgroup/host-share.ts';
+import { computeCombinedLimits } from '../../../../src/hostagent/cgroup/host-share.ts';
 
 const gibibyte = 1024 ** 3;
 
@@ -18,7 +18,7 @@ describe('hostagent/cgroup/host-share', () => {
   ];
   for (const { name, memoryGiB, processCount, keptMiB, want } of cases) {
     it(`leaves ${name} what it needs`, () => {
-      const share = computeShare({ memoryBytes: memoryGiB * gibibyte, processCount });
+      const share = computeCombinedLimits({ memoryBytes: memoryGiB * gibibyte, processCount });
       assert.equal((memoryGiB * gibibyte - share.memoryBytes) / 1024 ** 2, keptMiB);
       assert.deepEqual([share.processCount, share.processesEach], want);
     });

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import type { InstanceLimits } from '../../../../src/hostagent/instance/driver.ts';
-import { limitSettings } from '../../../../src/hostagent/cgroup/limit-settings.ts';
+import { limitsToCgroupSettings } from '../../../../src/hostagent/cgroup/limits-to-cgroup-settings.ts';
 
 const all = { cpu: true, cpuset: true, io: true, memory: true } as const;
 const share = { memoryBytes: 0, processCount: 0, processesEach: 1_000 };
 
 function show(version: 'v1' | 'v2', limits: InstanceLimits): readonly string[] {
   const cgroups = Object.fromEntries(Object.keys(all).map((name) => [name, version]));
-  return limitSettings(limits, { cgroups, cpus: '0-7', share, disk: '8:0' }).map(
+  return limitsToCgroupSettings(limits, { cgroups, cpus: '0-7', share, disk: '8:0' }).map(
     ({ file, value }) => `${file}=${value}`,
   );
 }
 
-describe('hostagent/cgroup/limit-settings', () => {
+describe('hostagent/cgroup/limits-to-cgroup-settings', () => {
   const cases: readonly {
     readonly limits: InstanceLimits;
     readonly v1: readonly string[];

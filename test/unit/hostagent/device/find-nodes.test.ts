@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { InstanceDevice } from '../../../../src/api/generated/instance.ts';
-import { findNodes } from '../../../../src/hostagent/device/find-nodes.ts';
+import { findDeviceNodes } from '../../../../src/hostagent/device/find-device-nodes.ts';
 
 const amd = ['dri/card0', 'dri/renderD128', 'kfd'];
 const nvidia = ['dri/card1', 'nvidia3', 'nvidiactl'];
@@ -40,7 +40,7 @@ const cases: readonly (readonly [
   [{ type: 'usb', usb: { vendorId: '1050', required: true } }, '046d:c077', 'DeviceNotHere'],
 ];
 
-describe('findNodes', () => {
+describe('findDeviceNodes', () => {
   let root = '';
   before(() => {
     root = mkdtempSync(join(tmpdir(), 'muster-sys-'));
@@ -55,7 +55,7 @@ describe('findNodes', () => {
 
   for (const [device, granted, want] of cases) {
     it(`${JSON.stringify(device)} where ${granted} is granted`, async () => {
-      const { nodes, trouble } = await findNodes(
+      const { nodes, trouble } = await findDeviceNodes(
         new Map([['one', device]]),
         { gpus: [granted], usb: [granted] },
         root,

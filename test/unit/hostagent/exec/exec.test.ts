@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import {
-  createAnswerReader,
+  createResponseReader,
   encodeRun,
-  type BrokerAnswer,
-  type CommandEnding,
+  type BrokerResponse,
+  type CommandExit,
 } from '../../../../src/hostagent/exec/broker-protocol.ts';
 import { describeCommand } from '../../../../src/hostagent/exec/command.ts';
 import { toCommandError } from '../../../../src/hostagent/exec/command-error.ts';
@@ -14,7 +14,7 @@ const command = { program: 'ip', args: ['link', 'show', 'a b'], timeoutMs: 500 }
 describe('hostagent/exec/command-error', () => {
   const cases: readonly {
     readonly name: string;
-    readonly ending: CommandEnding;
+    readonly ending: CommandExit;
     readonly isStuck?: boolean;
     readonly stderr?: string;
     readonly want: string | undefined;
@@ -93,21 +93,21 @@ describe('hostagent/exec/broker-protocol', () => {
 
   it('puts answers together that come in pieces of any size', () => {
     const bytes = Buffer.concat([answerFrame(0, 3, 'out', 'err'), answerFrame(1, 11, '', '')]);
-    const want: readonly BrokerAnswer[] = [
+    const want: readonly BrokerResponse[] = [
       { id: 7, ending: { kind: 'exited', exitCode: 3 }, isStuck: false, stdout: 'out', stderrTail: 'err' },
       { id: 7, ending: { kind: 'signalled', signal: 'SIGSEGV' }, isStuck: false, stdout: '', stderrTail: '' },
     ];
     for (let size = 1; size <= bytes.length; size += 1) {
-      const answers: BrokerAnswer[] = [];
-      const read = createAnswerReader((answer) => answers.push(answer));
+      const answers: BrokerResponse[] = [];
+      const read = createResponseReader((answer) => answers.push(answer));
       for (let at = 0; at < bytes.length; at += size) read(bytes.subarray(at, at + size));
       assert.deepEqual(answers, want, `in pieces of ${size}`);
     }
   });
 
   it('names the error of a program that could not be started', () => {
-    const answers: BrokerAnswer[] = [];
-    createAnswerReader((answer) => answers.push(answer))(answerFrame(5, 2, '', ''));
+    const answers: BrokerResponse[] = [];
+    createResponseReader((answer) => answers.push(answer))(answerFrame(5, 2, '', ''));
     const [ending] = answers.map((answer) => answer.ending);
     assert.deepEqual(ending, { kind: 'notStarted', code: 'ENOENT', message: 'no such file or directory' });
   });

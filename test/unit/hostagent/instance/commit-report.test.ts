@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { instances } from '../../../../src/api/generated/resources.ts';
 import { commitReport } from '../../../../src/hostagent/instance/status/commit-report.ts';
-import { OwnReports } from '../../../../src/hostagent/instance/status/own-reports.ts';
+import { OwnStatusWriteFilter } from '../../../../src/hostagent/instance/status/own-status-write-filter.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
 import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
@@ -32,7 +32,7 @@ describe('hostagent/instance/status/commit-report', () => {
       const clusterApi = new MemoryClusterApi([stored]);
       const draft = { ...stored, status: { ...stored.status, state: 'Running' as const } };
       await commitReport(
-        { clusterApi, memberName: 'a', informers: { members }, ownReports: new OwnReports() },
+        { clusterApi, memberName: 'a', informers: { members }, ownReports: new OwnStatusWriteFilter() },
         stored,
         draft,
         neverAborted,

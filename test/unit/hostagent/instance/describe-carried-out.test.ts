@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isRebuildDue } from '../../../../src/hostagent/instance/disk/rebuild-disk.ts';
-import { findRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
-import { describeCarriedOut } from '../../../../src/hostagent/instance/status/describe-carried-out.ts';
+import { findPendingRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { buildRestoreRebuildStatus } from '../../../../src/hostagent/instance/status/build-restore-rebuild-status.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 const done = (word: string) => ({ rebuilt: word, restored: { snapshot: word } });
@@ -9,14 +9,14 @@ const build = (wanted: string, told: string) =>
   buildInstance('web', { spec: { rebuild: wanted, restore: { snapshot: wanted } }, status: done(told) });
 const disk = { pool: 'local', isMade: true, ...done('new') };
 
-describe('hostagent/instance/status/describe-carried-out', () => {
+describe('hostagent/instance/status/build-restore-rebuild-status', () => {
   it('reports what was done to the disk', () => {
-    assert.deepEqual(describeCarriedOut(build('new', 'old'), disk), done('new'));
+    assert.deepEqual(buildRestoreRebuildStatus(build('new', 'old'), disk), done('new'));
   });
 
   it('does not erase a disk again for the requests in an older backup', () => {
     const old = build('old', 'old');
-    const reported = { ...old, status: describeCarriedOut(old, disk) };
-    assert.deepEqual([isRebuildDue(reported, disk), findRestore(reported, disk)], [false, undefined]);
+    const reported = { ...old, status: buildRestoreRebuildStatus(old, disk) };
+    assert.deepEqual([isRebuildDue(reported, disk), findPendingRestore(reported, disk)], [false, undefined]);
   });
 });

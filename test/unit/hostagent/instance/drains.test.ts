@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import { forceStopAnnotations } from '../../../../src/api/instance/force-stop.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
-import { Drains } from '../../../../src/hostagent/instance/drain/drains.ts';
+import { ConnectionDrainer } from '../../../../src/hostagent/instance/drain/drains.ts';
 import { findGraceMs } from '../../../../src/hostagent/instance/drain/plan-drain.ts';
 import type { InstanceObservation } from '../../../../src/hostagent/instance/driver.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
@@ -59,7 +59,7 @@ function cacheOf<T extends KubernetesObject>(get: () => T): Informer<T> {
 async function setUp(status: Status) {
   const world = { status, observed, sockets: open, events: [] as string[] };
   const clock = new FakeClock();
-  const drains = new Drains({
+  const drains = new ConnectionDrainer({
     clock,
     events: { record: (_about, _type, reason, message) => void world.events.push(`${reason}: ${message}`) },
     driver: { readTcpSockets: () => Promise.resolve(world.sockets) },

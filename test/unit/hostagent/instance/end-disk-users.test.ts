@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { endDiskUsers } from '../../../../src/hostagent/instance/disk/end-disk-users.ts';
+import { killInstancesUsingDisk } from '../../../../src/hostagent/instance/disk/kill-instances-using-disk.ts';
 import type { InstanceStep } from '../../../../src/hostagent/instance/driver.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-describe('endDiskUsers', () => {
+describe('killInstancesUsingDisk', () => {
   async function listActions(ephemeral: boolean): Promise<readonly string[]> {
     const actions: string[] = [];
     const driver = {
@@ -16,7 +16,7 @@ describe('endDiskUsers', () => {
     };
     const instances = { get: () => buildInstance('web', { spec: { ephemeral } }) };
     const deps = { driver, instances, events: { record: () => undefined } };
-    await endDiskUsers(deps as never, '/disk', new AbortController().signal); // it uses no more of them
+    await killInstancesUsingDisk(deps as never, '/disk', new AbortController().signal); // it uses no more of them
     return actions;
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { evaluateDisk } from '../../../../src/hostagent/instance/disk/evaluate-disk.ts';
+import { decideRootDiskAction } from '../../../../src/hostagent/instance/disk/decide-root-disk-action.ts';
 import type { FoundRecord } from '../../../../src/hostagent/instance/instance-records.ts';
 import { evaluateStray } from '../../../../src/hostagent/instance/strays/evaluate-stray.ts';
 
@@ -69,7 +69,7 @@ describe('hostagent/instance/strays/evaluate-stray', () => {
   }
 });
 
-describe('hostagent/instance/disk/evaluate-disk', () => {
+describe('hostagent/instance/disk/decide-root-disk-action', () => {
   const record = (isMade: boolean): FoundRecord => ({
     uid: 'u1',
     object: buildInstance('u1'),
@@ -94,7 +94,7 @@ describe('hostagent/instance/disk/evaluate-disk', () => {
   ];
   for (const { name, facts, want } of cases) {
     it(name, () => {
-      assert.equal(evaluateDisk(facts), want);
+      assert.equal(decideRootDiskAction(facts), want);
     });
   }
 });

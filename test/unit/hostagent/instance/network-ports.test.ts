@@ -4,11 +4,11 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
-import { concernsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/spec/network-ports.ts';
-import { isWithdrawn } from '../../../../src/hostagent/instance/spec/removed-nics.ts';
+import { changeAffectsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/spec/network-ports.ts';
+import { isNicRemovedOrForbidden } from '../../../../src/hostagent/instance/spec/removed-nics.ts';
 import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 
-describe('hostagent/instance/spec/network-ports concernsNetworks', () => {
+describe('hostagent/instance/spec/network-ports changeAffectsNetworks', () => {
   const before = buildInstance('web');
   const having = (spec: Partial<Instance['spec']>): Instance => ({
     ...before,
@@ -26,7 +26,7 @@ describe('hostagent/instance/spec/network-ports concernsNetworks', () => {
   ] as const;
   for (const [name, change, want] of cases) {
     it(`${name}: ${want}`, () => {
-      assert.equal(concernsNetworks({ key: 'default/web', ...change }), want);
+      assert.equal(changeAffectsNetworks({ key: 'default/web', ...change }), want);
     });
   }
 });
@@ -71,7 +71,7 @@ describe('hostagent/instance/spec/network-ports of an instance that names a miss
       const nic = { type: 'nic', id, name: 'eth0', hwaddr: '', bridge: 'lan' } as const;
       const world = { getNetwork: () => network, getPort: () => held, getProfile: () => undefined };
       assert.equal(
-        isWithdrawn(nic, instance, world, () => [network]),
+        isNicRemovedOrForbidden(nic, instance, world, () => [network]),
         isLost,
       );
     });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { OwnReports } from '../../../../src/hostagent/instance/status/own-reports.ts';
+import { OwnStatusWriteFilter } from '../../../../src/hostagent/instance/status/own-status-write-filter.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-describe('hostagent/instance/status/own-reports', () => {
+describe('hostagent/instance/status/own-status-write-filter', () => {
   const key = 'default/web';
   const sent = buildInstance('web', { resourceVersion: '1', status: { state: 'Stopped', pid: undefined } });
   const back = buildInstance('web', { resourceVersion: '2', status: { state: 'Stopped' } });
@@ -16,14 +16,14 @@ describe('hostagent/instance/status/own-reports', () => {
   ];
   for (const [name, after, want] of cases) {
     it(name, () => {
-      const reports = new OwnReports();
+      const reports = new OwnStatusWriteFilter();
       reports.expect(sent);
       assert.equal(reports.isNews({ key, after }), want);
     });
   }
 
   it('ignores the deletion that this host has completed, but not a new instance of that name', () => {
-    const reports = new OwnReports();
+    const reports = new OwnStatusWriteFilter();
     reports.expectGone(sent);
     assert.equal(reports.isNews({ key, before: sent }), false);
     reports.expectGone(sent);
@@ -31,7 +31,7 @@ describe('hostagent/instance/status/own-reports', () => {
   });
 
   it('requeues if a reconcile began before its own status write arrived', () => {
-    const reports = new OwnReports();
+    const reports = new OwnStatusWriteFilter();
     reports.expect(sent);
     reports.forget(key);
     assert.equal(reports.isNews({ key, after: back }), true);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 
-import { recheckCutOffMs } from '../../../../src/hostagent/instance/status/serving.ts';
+import { networkRestartRecheckMs } from '../../../../src/hostagent/instance/status/serving.ts';
 
 function recheck(reasons: Record<string, string>) {
   const common = { status: 'True', message: '', lastTransitionTime: '2027-01-01T00:00:00Z' } as const;
-  return recheckCutOffMs({
+  return networkRestartRecheckMs({
     conditions: Object.entries(reasons).map(([type, reason]) => ({ ...common, type, reason })),
   });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ConfigMap } from '../../../../src/api/builtin.ts';
 import type { InstanceSpec } from '../../../../src/api/generated/instance.ts';
-import { expandPresent } from '../../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../../src/api/instance/expand-instance.ts';
 import type { InputFields } from '../../../../src/api/instance/inputs.ts';
 import { resolveInputs } from '../../../../src/hostagent/instance/inputs/resolve-inputs.ts';
 
@@ -133,7 +133,7 @@ describe('hostagent: resolveInputs', () => {
       env: [{ name: 'HOST', value: 'b' }],
       cloudInit: { userDataFrom: keyOf('db', 'B'), vendorData: 'own', sshKeys: [{ value: 'ssh-rsa two' }] },
     };
-    const expanded = expandPresent({ spec }, () => ({ ...head, spec: profile }));
+    const expanded = expandWithExistingProfiles({ spec }, () => ({ ...head, spec: profile }));
     assert.deepEqual([expanded.cloudInit.userData, expanded.cloudInit.vendorData], [undefined, 'own']);
     assert.deepEqual(resolve(expanded), {
       values: {

@@ -9,7 +9,7 @@ import { buildSpec, planWithRestarts } from '../../../../src/hostagent/instance/
 import { createRestartPolicy } from '../../../../src/hostagent/instance/start/restart-policy.ts';
 import {
   resolveInstance,
-  type InstanceWorld,
+  type InstanceReferenceLookup,
 } from '../../../../src/hostagent/instance/spec/resolve-instance.ts';
 import { findHostAccess } from '../../../../src/api/instance/host-access.ts';
 
@@ -61,7 +61,7 @@ const volume: StorageVolume = {
   },
 };
 
-function world(more: Partial<InstanceWorld> = {}): InstanceWorld {
+function world(more: Partial<InstanceReferenceLookup> = {}): InstanceReferenceLookup {
   return {
     memberName: 'm1',
     getImage: () => undefined,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as settle } from 'node:timers/promises';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
-import { Arrivals } from '../../../../src/hostagent/move/arrivals.ts';
+import { IncomingMoveJobs } from '../../../../src/hostagent/move/arrivals.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
@@ -15,7 +15,7 @@ describe('hostagent/move/arrivals', () => {
   for (const [name, error, failures, afterMs, want] of cases) {
     it(name, async () => {
       const clock = new FakeClock();
-      const arrivals = new Arrivals(clock, neverAborted);
+      const arrivals = new IncomingMoveJobs(clock, neverAborted);
       let tries = 0;
       const work = () => ((tries += 1) > failures ? Promise.resolve() : Promise.reject(error));
       const pass = {
@@ -39,7 +39,7 @@ describe('hostagent/move/arrivals', () => {
   }
 
   it('lets others copy while those that fail wait for their next try', async () => {
-    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
     const pass = { id: '1', namespace: 'red', isLast: false, work: done, wake: () => undefined, end: done };
     for (let index = 0; index < 20; index += 1)
@@ -53,7 +53,7 @@ describe('hostagent/move/arrivals', () => {
   });
 
   it('keeps no instance stopped behind live moves that never end', async () => {
-    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
     const pass = { id: '1', namespace: 'red', isLast: true, work: done, wake: () => undefined, end: done };
     for (let index = 0; index < 20; index += 1)
@@ -68,7 +68,7 @@ describe('hostagent/move/arrivals', () => {
   });
 
   it("receives a namespace's live move while those of another never end", async () => {
-    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
     const pass = {
       id: '1',

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { evaluateCopy } from '../../../../src/hostagent/move/evaluate-copy.ts';
+import { decideLeftoverCopyAction } from '../../../../src/hostagent/move/decide-leftover-copy-action.ts';
 import { buildInstance, type Differences } from '../../../support/build-objects.ts';
 
 const build = (differences: Differences<Instance> = {}) => buildInstance('web', { uid: 'u', ...differences });
 const moving = (from: string, to: string) => build({ status: { move: { from, to, reason: 'Requested' } } });
 
-describe('hostagent/move/evaluate-copy', () => {
+describe('hostagent/move/decide-leftover-copy-action', () => {
   const cases = [
     [
       'says nothing of a disk that no move has touched',
@@ -65,7 +65,7 @@ describe('hostagent/move/evaluate-copy', () => {
   for (const [name, move, current, want] of cases) {
     it(name, () => {
       assert.equal(
-        evaluateCopy({ uid: 'u', move, object: build({ status: { epoch: 3 } }) }, current, 'here'),
+        decideLeftoverCopyAction({ uid: 'u', move, object: build({ status: { epoch: 3 } }) }, current, 'here'),
         want,
       );
     });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { evaluateOffer, type Offer } from '../../../../src/hostagent/move/evaluate-offer.ts';
+import { evaluateLiveMoveOffer, type LiveMoveOffer } from '../../../../src/hostagent/move/evaluate-live-move-offer.ts';
 
-describe('hostagent/move/evaluate-offer', () => {
-  const offered: Offer = { step: 'Send', state: 'Offered', staysUp: true, isLeftFrozen: false };
-  const cases: readonly (readonly [string, Partial<Offer>, string])[] = [
+describe('hostagent/move/evaluate-live-move-offer', () => {
+  const offered: LiveMoveOffer = { step: 'Send', state: 'Offered', staysUp: true, isLeftFrozen: false };
+  const cases: readonly (readonly [string, Partial<LiveMoveOffer>, string])[] = [
     ['offers what runs', { state: undefined }, 'offer'],
     ['lets one go on whose pause is overdue', { isLeftFrozen: true }, 'goOn, and fails'],
     ['and one that could not be ended in its pause', { step: 'End' }, 'goOn, and fails'],
@@ -13,7 +13,7 @@ describe('hostagent/move/evaluate-offer', () => {
   ];
   for (const [what, change, want] of cases) {
     it(what, () => {
-      const { action, failure } = evaluateOffer({ ...offered, ...change });
+      const { action, failure } = evaluateLiveMoveOffer({ ...offered, ...change });
       assert.equal(failure === undefined ? action : `${action}, and fails`, want);
     });
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isJoinedArrival } from '../../../../src/hostagent/move/joined-disks.ts';
+import { isVmOfCurrentLiveMove } from '../../../../src/hostagent/move/joined-disks.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('hostagent/move/joined-disks', () => {
@@ -19,5 +19,5 @@ describe('hostagent/move/joined-disks', () => {
     ['does not resume it after a healing that followed the handover', { epoch: 3, move }, false],
   ] as const;
   for (const [name, status, want] of cases)
-    it(name, () => assert.equal(isJoinedArrival(record, buildInstance('vm', { status })), want));
+    it(name, () => assert.equal(isVmOfCurrentLiveMove(record, buildInstance('vm', { status })), want));
 });

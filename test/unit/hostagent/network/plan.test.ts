@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { NetworkObservation, NetworkSpec, Piece } from '../../../../src/hostagent/network/driver.ts';
-import { planHosts, planNetwork, planNetworkRemoval } from '../../../../src/hostagent/network/plan.ts';
+import type { NetworkObservation, NetworkSpec, NetworkComponent } from '../../../../src/hostagent/network/driver.ts';
+import { planNicDhcpAndRules, planNetwork, planNetworkRemoval } from '../../../../src/hostagent/network/plan.ts';
 
 const network: NetworkSpec = {
   name: 'muster0',
@@ -12,14 +12,14 @@ const network: NetworkSpec = {
   externalInterfaces: [],
   takenInterfaces: [],
 };
-const pieceOf = (id: string): Piece => ({ id, text: `of ${id}`, digest: `${id}-1` });
+const pieceOf = (id: string): NetworkComponent => ({ id, text: `of ${id}`, digest: `${id}-1` });
 const wanted = ['link', 'rules', 'host/forward', 'service'].map(pieceOf);
 const complete = new Map(wanted.map(({ id, digest }) => [id, digest]));
 
 describe('hostagent/network/plan', () => {
   const cases: readonly {
     readonly name: string;
-    readonly wanted?: readonly Piece[];
+    readonly wanted?: readonly NetworkComponent[];
     readonly ownerUid?: string;
     readonly pieces: ReadonlyMap<string, string>;
     readonly want: readonly string[];
@@ -74,7 +74,7 @@ describe('hostagent/network/plan', () => {
 
   it('removes stale DHCP host entries, and writes the current ones', () => {
     const host = { id: 'mv2', hwaddr: '00:16:3e:00:00:02', isUnfiltered: false };
-    assert.deepEqual(planHosts(network, [host], { hostIds: ['mv1', 'mv2'] }), [
+    assert.deepEqual(planNicDhcpAndRules(network, [host], { hostIds: ['mv1', 'mv2'] }), [
       { action: 'removeHost', id: 'mv1' },
       { action: 'putHost', host, network },
       { action: 'guardPorts', ids: ['mv2'] },

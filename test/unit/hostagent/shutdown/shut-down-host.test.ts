@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
-import { describePlaces, type HostPlaces } from '../../../../src/hostagent/host-places.ts';
+import { buildHostAgentPaths, type HostAgentPaths } from '../../../../src/hostagent/host-agent-paths.ts';
 import { createInstanceRecords } from '../../../../src/hostagent/instance/instance-records.ts';
 import { defaultStopOrder } from '../../../../src/hostagent/instance/stop-instances.ts';
 import { createRecordStore } from '../../../../src/hostagent/record-store.ts';
@@ -16,12 +16,12 @@ import { buildInstance } from '../../../support/build-objects.ts';
 
 describe('hostagent/shutdown/shut-down-host', () => {
   let directory: string;
-  let places: HostPlaces;
+  let places: HostAgentPaths;
   let log: string[];
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'shutdown-'));
-    places = describePlaces(directory);
+    places = buildHostAgentPaths(directory);
     log = [];
     const pools = createRecordStore<PoolRecord>(join(places.records, 'pools'));
     for (const driver of ['dir', 'ceph', 'cephfs'] as const)

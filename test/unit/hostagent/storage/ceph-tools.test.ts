@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
-import { explainLogin } from '../../../../src/hostagent/storage/ceph/ceph-login.ts';
+import { rethrowCephAuthError } from '../../../../src/hostagent/storage/ceph/ceph-login.ts';
 import { ignoreMatchingError } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
 
 const logged =
@@ -18,7 +18,7 @@ describe('hostagent/storage/ceph/ceph-tools', () => {
 
   it('reports what a member needs that has no configuration of Ceph', async () => {
     const explained = (said: string) =>
-      fail(said).catch((error: unknown) => explainLogin({ user: 'muster' }, error));
+      fail(said).catch((error: unknown) => rethrowCephAuthError({ user: 'muster' }, error));
     await assert.rejects(
       explained('global_init: unable to open config file from search list /etc/ceph/ceph.conf'),
       /cannot read \/etc\/ceph\/ceph\.conf; .* keyring of client\.muster/,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HostError, isHostError } from '../../../../src/hostagent/exec/host-error.ts';
 import type { StorageDriver } from '../../../../src/hostagent/storage/driver.ts';
-import { guardStorageDriver } from '../../../../src/hostagent/storage/guard-driver.ts';
+import { withHungDiskGuard } from '../../../../src/hostagent/storage/guard-driver.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const signal = new AbortController().signal;
@@ -33,7 +33,7 @@ describe('hostagent/storage/guard-driver', () => {
           });
         }),
     };
-    return { clock, state, guarded: guardStorageDriver(driver, clock) };
+    return { clock, state, guarded: withHungDiskGuard(driver, clock) };
   };
 
   it('queries a hanging disk once, and other disks as usual', async () => {

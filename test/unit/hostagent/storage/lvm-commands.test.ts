@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
-import { change, describeGroup } from '../../../../src/hostagent/storage/lvm/lvm-commands.ts';
+import { runLvmChange, describeGroup } from '../../../../src/hostagent/storage/lvm/lvm-commands.ts';
 import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts';
 
 describe('hostagent/storage/lvm/lvm-commands', () => {
@@ -15,6 +15,6 @@ describe('hostagent/storage/lvm/lvm-commands', () => {
       { name: 'thin', uid: 'u', source: '/thin.img' },
       new AbortController().signal,
     );
-    await assert.rejects(change(group, 'lvcreate'), /NotSupported.* pool thin: .*dm_thin_pool/);
+    await assert.rejects(runLvmChange(group, 'lvcreate'), /NotSupported.* pool thin: .*dm_thin_pool/);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buildUnpackCommand } from '../../../../src/hostagent/storage/content/unpack-image.ts';
 import type { PoolObservation } from '../../../../src/hostagent/storage/driver.ts';
-import { explainMissing } from '../../../../src/hostagent/storage/plan.ts';
+import { explainMissingPool } from '../../../../src/hostagent/storage/plan.ts';
 
 const image = { path: '/data/images/ab/image', compression: 'xz' } as const;
 const absent: PoolObservation = {
@@ -31,7 +31,7 @@ describe('hostagent/storage/plan: a pool that was made', () => {
   ];
   for (const { name, observed, want } of cases) {
     it(name, () => {
-      const said = explainMissing(pool, observed);
+      const said = explainMissingPool(pool, observed);
       if (want === undefined) assert.equal(said, undefined);
       else assert.match(said ?? '', want);
     });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCephTools } from '../../../../src/hostagent/storage/ceph/ceph-tools.ts';
 import { RbdMappings } from '../../../../src/hostagent/storage/ceph/rbd-mappings.ts';
-import { draftPrefix } from '../../../../src/hostagent/storage/content/tree-entries.ts';
+import { temporaryEntryPrefix } from '../../../../src/hostagent/storage/content/tree-entries.ts';
 import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 
@@ -21,8 +21,8 @@ describe('hostagent/storage/ceph/rbd-mappings', () => {
       neverAborted,
     );
     // Drafts need no lock.
-    const spoilt = { name: `${draftPrefix}spoilt`, id: 'spoilt' };
-    const other = { name: `${draftPrefix}other`, id: 'other' };
+    const spoilt = { name: `${temporaryEntryPrefix}spoilt`, id: 'spoilt' };
+    const other = { name: `${temporaryEntryPrefix}other`, id: 'other' };
     await mappings.map(tools, spoilt, false);
     for (const name of await readdir(directory.path)) await writeFile(join(directory.path, name), '{');
     await mappings.map(tools, other, false);

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import {
   isAbandoned,
-  nameArriving,
-  nameSent,
-  tagStream,
+  namePartlyReceivedEntry,
+  nameSentBaseCopy,
+  createStreamTag,
 } from '../../../../src/hostagent/transfer/transfer-entries.ts';
 import { parseCall, readOffer } from '../../../../src/hostagent/transfer/volume-transfer.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
@@ -28,9 +28,9 @@ describe('hostagent/transfer/volume-transfer', () => {
   it('expires the state kept for a receiver after a day, but never received data', () => {
     const hourMs = 3_600_000;
     const entries = [
-      nameSent('web', tagStream('a', 0)),
-      nameSent('web', tagStream('a', 2 * hourMs)),
-      nameArriving('web@a-1'),
+      nameSentBaseCopy('web', createStreamTag('a', 0)),
+      nameSentBaseCopy('web', createStreamTag('a', 2 * hourMs)),
+      namePartlyReceivedEntry('web@a-1'),
       'web@a-1',
     ];
     assert.deepEqual(

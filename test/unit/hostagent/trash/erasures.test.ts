@@ -10,7 +10,7 @@ const destroying = new RegExp(
   [
     /(?<!=== |!== )'(deletePool|deleteSnapshot|deleteVolume|rebuildVolume|removeLeftovers|restoreSnapshot)'/,
     /disks\.(remove|removeSpare)\(/,
-    /(?<!function )\b(deleteTemporary|dropTrashItem|planVolumeRemoval|removeCopy|removeForGood|removeFromHost)\(/,
+    /(?<!function )\b(deleteTemporaryObject|dropTrashItem|planVolumeRemoval|removeCopy|removeInstancePermanently|removeFromHost)\(/,
     /(?<!readonly )\bpurges?: true/,
   ]
     .map(({ source }) => source)
@@ -32,8 +32,8 @@ const temporary = 'a temporary snapshot';
 const calls: Readonly<Record<string, readonly string[]>> = {
   'apiserver/verbs/write/delete-options.ts': [purge],
   'apiserver/verbs/write/record-deletion.ts': ['the original of a finished Transfer'],
-  'cli/doctor/try-vm.ts': ['`muster doctor`'],
-  'cli/import/take-back.ts': [failed],
+  'cli/doctor/run-vm-smoke-test.ts': ['`muster doctor`'],
+  'cli/import/roll-back-imported-object.ts': [failed],
   'controllers/member-removal.ts': [dropped],
   'controllers/trash.ts': [dropped],
   'hostagent/instance/disk/create-instance-disks.ts': [helper, copy, helper, helper],
@@ -44,7 +44,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/instance/strays/reconcile-strays.ts': ['`muster stray discard`', copy],
   'hostagent/instance/strays/trash-stray.ts': [trash],
   'hostagent/move/arrive.ts': [copy],
-  'hostagent/move/settle-copy.ts': [copy],
+  'hostagent/move/promote-copy-to-root-disk.ts': [copy],
   'hostagent/move/spare-disk.ts': [copy, helper],
   'hostagent/move/take-over-disk.ts': [copy],
   'hostagent/reset-host.ts': ['`musterd reset`'],
@@ -57,9 +57,9 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/trash/open-content.ts': [temporary],
   'hostagent/trash/stray-items.ts': ['`muster stray adopt`', '`muster stray discard`'],
   'hostagent/trash/trash-agent.ts': [dropped, 'for a day', dropped, 'only renamed', copy, purge],
-  'hostagent/trash/trash-space.ts': [dropped, dropped],
+  'hostagent/trash/trash-space-reclaimer.ts': [dropped, dropped],
   'hostagent/volume/restore-volume.ts': [trash],
-  'hostagent/volume/settle-orphan.ts': ['`muster stray discard`'],
+  'hostagent/volume/reconcile-orphaned-volume.ts': ['`muster stray discard`'],
   'hostagent/volume/volume-agent.ts': [trash],
   'hostagent/volume/volume-copies.ts': [trash, copy],
   'operations/advance-operation.ts': [failed],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { toCarried, type Move } from '../../../../src/api/placement/move.ts';
+import { toMovingVolume, type Move } from '../../../../src/api/placement/move.ts';
 import {
-  isOnlyLocalCopy,
+  isNonAuthoritativeCopy,
   evaluateVolumeCopy,
 } from '../../../../src/hostagent/volume/evaluate-volume-copy.ts';
 import { buildCondition, buildVolume } from '../../../support/build-objects.ts';
@@ -33,12 +33,12 @@ describe('hostagent/volume/evaluate-volume-copy', () => {
 
   it("keeps a copy that its instance's move is still transferring", () => {
     const volume = buildVolume('data');
-    const move: Move = { to: 'here', reason: 'Requested', volumes: [toCarried(volume)] };
+    const move: Move = { to: 'here', reason: 'Requested', volumes: [toMovingVolume(volume)] };
     assert.equal(evaluateVolumeCopy(brought, volume, move, 'here'), 'keep');
   });
 
   it('treats a copy as the volume only after its own handover', () => {
-    const found = [0, 1].map((epoch) => isOnlyLocalCopy(brought, buildVolume('data', { epoch })));
+    const found = [0, 1].map((epoch) => isNonAuthoritativeCopy(brought, buildVolume('data', { epoch })));
     assert.deepEqual(found, [true, false]);
   });
 });

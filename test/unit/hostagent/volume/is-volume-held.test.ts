@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { isVolumeHeld, type HeldVolumeDeps } from '../../../../src/hostagent/volume/is-volume-held.ts';
+import { isVolumeLockedByMove, type HeldVolumeDeps } from '../../../../src/hostagent/volume/is-volume-locked-by-move.ts';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 
 function buildMoving(differences: Partial<Move>, namespace = 'default'): Instance {
@@ -10,7 +10,7 @@ function buildMoving(differences: Partial<Move>, namespace = 'default'): Instanc
   return { ...instance, metadata: { ...instance.metadata, namespace } };
 }
 
-describe('hostagent/volume/is-volume-held: a shared volume of a VM that moves live', () => {
+describe('hostagent/volume/is-volume-locked-by-move: a shared volume of a VM that moves live', () => {
   // The volume's member, the cache that has the VM, and the VM.
   const cases = [
     ['is free while the move is prepared', 'a', 'placed', buildMoving({ phase: 'Copying' }), false],
@@ -29,6 +29,6 @@ describe('hostagent/volume/is-volume-held: a shared volume of a VM that moves li
         leaving: { list: () => [] },
         [cache]: { list: () => [instance] },
       } as unknown as HeldVolumeDeps; // all that is asked of them
-      assert.equal(isVolumeHeld(deps, 'default/data'), want);
+      assert.equal(isVolumeLockedByMove(deps, 'default/data'), want);
     });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { findPendingRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
 import { lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.ts';
 
 describe('hostagent/volume: a restore that was done', () => {
@@ -9,9 +9,9 @@ describe('hostagent/volume: a restore that was done', () => {
 
   it('is not done again when the database returns to the time of an older one', () => {
     const spec = { pool: 'local', restore: older };
-    assert.equal(findRestore({ spec, status: { restored: older } }, record), undefined);
+    assert.equal(findPendingRestore({ spec, status: { restored: older } }, record), undefined);
     const status = { restored: lastRestoreOf({ spec }, record) };
-    assert.equal(findRestore({ spec, status }, record), undefined);
+    assert.equal(findPendingRestore({ spec, status }, record), undefined);
   });
 
   it('is still reported after the request was removed', () => {

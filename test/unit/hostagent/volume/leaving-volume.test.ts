@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { followReferences } from '../../../../src/hostagent/follow-references.ts';
+import { watchInstanceReferences } from '../../../../src/hostagent/watch-instance-references.ts';
 import { createInformers, type AgentInformers } from '../../../../src/hostagent/informers.ts';
 import type { InstanceDriver } from '../../../../src/hostagent/instance/driver.ts';
-import { worldOf } from '../../../../src/hostagent/instance/spec/world-of.ts';
-import { requireSoleUser } from '../../../../src/hostagent/move/carried-volumes.ts';
+import { createReferenceLookup } from '../../../../src/hostagent/instance/spec/create-reference-lookup.ts';
+import { requireExclusiveVolumeUse } from '../../../../src/hostagent/move/carried-volumes.ts';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 import { InformerCache } from '../../../support/controllers/informer-cache.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
@@ -41,7 +41,7 @@ describe('hostagent: a shared volume that a live move takes along', () => {
   for (const [title, name, moving, isAvailable] of cases)
     it(title, () => {
       caches.leaving.put(moving);
-      const world = worldOf({ informers, memberName: 'a' }, { name });
+      const world = createReferenceLookup({ informers, memberName: 'a' }, { name });
       assert.equal(world.getVolume('data') !== undefined, isAvailable);
     });
 
@@ -53,7 +53,7 @@ describe('hostagent: a shared volume that a live move takes along', () => {
     const keys: string[] = [];
     const ended = new AbortController();
     const tools = { clock: new FakeClock(), memberName: 'a' };
-    followReferences(informers, tools).feed({ add: (key) => keys.push(key) }, ended.signal);
+    watchInstanceReferences(informers, tools).feed({ add: (key) => keys.push(key) }, ended.signal);
     caches.leaving.put(buildMoving());
     assert.deepEqual([...keys], []);
     caches.leaving.remove('default/first');
@@ -68,7 +68,7 @@ describe('hostagent: a shared volume that a live move takes along', () => {
         observe: (name: string) =>
           Promise.resolve({ name, state: 'Running', runsWith: { devices: [{ base: '/pool/data' }] } }),
       } as unknown as InstanceDriver; // all that is asked of it
-      return requireSoleUser({ driver, informers }, buildMoving(), new AbortController().signal);
+      return requireExclusiveVolumeUse({ driver, informers }, buildMoving(), new AbortController().signal);
     };
     await check('default_first');
     await assert.rejects(check('default_first', 'default_second'), /also attached to default_second/);

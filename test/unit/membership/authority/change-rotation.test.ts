@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import { parseRotationRequest } from '../../../../src/membership/authority/authority-routes.ts';
-import { createAuthorityControl } from '../../../../src/membership/authority/authority-control.ts';
+import { createCaRotationControl } from '../../../../src/membership/authority/authority-control.ts';
 import {
   beginRotation,
   cancelRotation,
   type ChangeRotationDeps,
 } from '../../../../src/membership/authority/change-rotation.ts';
-import { viewOf } from '../../../../src/membership/authority/rotation-record.ts';
+import { rotationWithoutKeys } from '../../../../src/membership/authority/rotation-record.ts';
 import { openStoredRotation } from '../../../../src/membership/authority/stored-rotation.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
-import type { RotationMove } from '../../../../src/reconcilers/cluster/ca-rotation.ts';
+import type { NextRotationAction } from '../../../../src/reconcilers/cluster/ca-rotation.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
@@ -35,8 +35,8 @@ async function buildWorld() {
     assert(exchange !== undefined);
     return exchange;
   };
-  const advance = (move: RotationMove, term = 1, from = viewOf(read())) =>
-    createAuthorityControl(record, { peers: { list: () => [] }, term, clock }).advanceRotation(
+  const advance = (move: NextRotationAction, term = 1, from = rotationWithoutKeys(read())) =>
+    createCaRotationControl(record, { peers: { list: () => [] }, term, clock }).advanceRotation(
       from,
       move,
       signal,
@@ -118,7 +118,7 @@ describe('membership/authority/change-rotation', () => {
   it('takes a step once, and only for the leader', async () => {
     const { deps, read, advance } = await buildWorld();
     await beginRotation(deps, 0, signal);
-    const from = viewOf(read());
+    const from = rotationWithoutKeys(read());
     await advance('Signing');
     await advance('Signing', 1, from);
     assert.equal(read().step, 'Signing');

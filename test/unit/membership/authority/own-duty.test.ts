@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RotationStep } from '../../../../src/api/cluster/authority.ts';
-import type { CaRotation, OpenRotation } from '../../../../src/membership/authority/rotation-record.ts';
-import { holdAuthority, stateIn } from '../../../../src/membership/authority/held-authority.ts';
+import type { CaRotation, UnfinishedRotation } from '../../../../src/membership/authority/rotation-record.ts';
+import { createCurrentCaHolder, caStateInRotation } from '../../../../src/membership/authority/current-ca-holder.ts';
 import { planRotationStep } from '../../../../src/membership/authority/follow-rotation.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
@@ -15,7 +15,7 @@ async function found(keyPem = createPrivateKeyPem()): Promise<KeyedCertificate> 
 describe('api/cluster/authority: a member in an exchange', () => {
   let former: KeyedCertificate;
   let next: KeyedCertificate;
-  let open: (step: RotationStep) => OpenRotation;
+  let open: (step: RotationStep) => UnfinishedRotation;
 
   before(async () => {
     [former, next] = [await found(), await found()];
@@ -37,7 +37,7 @@ describe('api/cluster/authority: a member in an exchange', () => {
 
   function kindOf(
     stored: CaRotation | undefined,
-    begun: OpenRotation | undefined,
+    begun: UnfinishedRotation | undefined,
     signing: KeyedCertificate,
   ): string {
     const duty = planRotationStep(stored, begun, signing.certPem);
@@ -81,7 +81,7 @@ describe('api/cluster/authority: a member in an exchange', () => {
   for (const [step, signs, shows, trusts] of states) {
     it(`${step}: ${signs} signs, clients are shown ${shows}, ${trusts} count`, () => {
       const nameOf = (pem: string): string => (pem === next.certPem ? 'new' : 'former');
-      const held = holdAuthority(stateIn(open(step)));
+      const held = createCurrentCaHolder(caStateInRotation(open(step)));
       assert.equal(nameOf(held.certPem), signs);
       assert.equal(nameOf(held.shown.certPem), shows);
       assert.equal(held.trusted.map(nameOf).join(), trusts);

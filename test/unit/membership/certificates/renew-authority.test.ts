@@ -8,7 +8,7 @@ import {
   type KeyedCertificate,
 } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../../src/membership/pki/keys.ts';
-import { authorityPlace } from '../../../../src/membership/client/authority-certificate.ts';
+import { renewedCaConfigMapRef } from '../../../../src/membership/client/authority-certificate.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
 
 const { signal } = new AbortController();
@@ -22,7 +22,7 @@ async function found(years: number, keyPem = createPrivateKeyPem()): Promise<Key
 }
 
 async function published(clusterApi: MemoryClusterApi): Promise<string | undefined> {
-  return (await clusterApi.get(configMaps, authorityPlace))?.data?.['ca.crt'];
+  return (await clusterApi.get(configMaps, renewedCaConfigMapRef))?.data?.['ca.crt'];
 }
 
 describe('membership/certificates/renew-authority', () => {
@@ -76,7 +76,7 @@ describe('membership/certificates/renew-authority', () => {
       const object = {
         apiVersion: 'v1',
         kind: 'ConfigMap',
-        metadata: { ...authorityPlace },
+        metadata: { ...renewedCaConfigMapRef },
         data: { 'ca.crt': offered },
       };
       await clusterApi.create(configMaps, object);

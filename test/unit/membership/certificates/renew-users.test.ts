@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { withRenewedUsers, type UsersFile } from '../../../../src/membership/certificates/renew-users.ts';
+import { withRenewedClientCerts, type KubeconfigUsers } from '../../../../src/membership/certificates/renew-users.ts';
 import {
   createAuthority,
   signClientCertificate,
@@ -19,7 +19,7 @@ async function found(): Promise<KeyedCertificate> {
   return { keyPem: authorityKey, certPem: await createAuthority('test', authorityKey, nowMs) };
 }
 
-type User = NonNullable<UsersFile['users']>[number]['user'];
+type User = NonNullable<KubeconfigUsers['users']>[number]['user'];
 
 function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
@@ -53,7 +53,7 @@ describe('membership/certificates/renew-users', () => {
     const authority = await found();
     for (const years of [9.9, 11]) {
       const file = await buildFile(authority, years);
-      const renewed = await withRenewedUsers(file, trusting(authority), nowMs);
+      const renewed = await withRenewedClientCerts(file, trusting(authority), nowMs);
       const [admin, bearer] = renewed?.users ?? [];
       const pem = Buffer.from(admin?.user['client-certificate-data'] ?? '', 'base64').toString();
       const certificate = new X509Certificate(pem);
@@ -69,11 +69,11 @@ describe('membership/certificates/renew-users', () => {
     const former = await found();
     const next = await found();
     const file = await buildFile(former, 1);
-    const renewed = await withRenewedUsers(file, trusting(next, former), nowMs);
+    const renewed = await withRenewedClientCerts(file, trusting(next, former), nowMs);
     const data = renewed?.users[0]?.user['client-certificate-data'] ?? '';
     const certificate = new X509Certificate(Buffer.from(data, 'base64'));
     assert(certificate.verify(new X509Certificate(next.certPem).publicKey));
-    assert.equal(await withRenewedUsers(renewed ?? {}, trusting(next, former), nowMs), undefined);
+    assert.equal(await withRenewedClientCerts(renewed ?? {}, trusting(next, former), nowMs), undefined);
   });
 
   it('leaves alone what is good, is of another CA, or belongs to an Identity', async () => {
@@ -86,6 +86,6 @@ describe('membership/certificates/renew-users', () => {
       {},
     ];
     for (const file of files)
-      assert.equal(await withRenewedUsers(file, trusting(authority), nowMs), undefined);
+      assert.equal(await withRenewedClientCerts(file, trusting(authority), nowMs), undefined);
   });
 });

@@ -5,12 +5,12 @@ import {
   mergeAuthorities,
   withAuthorities,
   type Authorities,
-  type TrustingKubeconfig,
+  type KubeconfigWithCas,
 } from '../../../../src/membership/client/kubeconfig-authorities.ts';
 
 const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
 const data = (...texts: readonly string[]): string => Buffer.from(texts.map(pem).join('')).toString('base64');
-const file = (...authorities: readonly string[]): TrustingKubeconfig => ({
+const file = (...authorities: readonly string[]): KubeconfigWithCas => ({
   clusters: [
     { name: 'muster', cluster: { 'certificate-authority-data': data(...authorities) } },
     { name: 'muster-n2', cluster: { 'certificate-authority-data': data(...authorities) } },

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describeError } from '../../../../src/base/describe-error.ts';
-import { findOwnFile } from '../../../../src/cli/kubeconfig.ts';
+import { findCurrentContextFile } from '../../../../src/cli/kubeconfig.ts';
 import { readKubeconfigAccess } from '../../../../src/membership/client/read-kubeconfig.ts';
 
 const encode = (text: string): string => Buffer.from(text).toString('base64');
@@ -108,6 +108,6 @@ describe('membership/client/read-kubeconfig', () => {
   it('updates the file that has the current context, not one with an empty name for it', async () => {
     await write('unset', { 'current-context': '' });
     const users = path.join(directory, 'users');
-    assert.equal(findOwnFile(['/dev/null', path.join(directory, 'unset'), users]), users);
+    assert.equal(findCurrentContextFile(['/dev/null', path.join(directory, 'unset'), users]), users);
   });
 });

@@ -5,8 +5,8 @@ import { applyMemberConfig } from '../../../../src/membership/joining/apply-memb
 import {
   findMemberConfigProblem,
   listQuestions,
-  networkMembersWith,
-  poolMembersWith,
+  networkMembersWithConfig,
+  poolMembersWithConfig,
 } from '../../../../src/membership/joining/member-config.ts';
 import { buildNetwork, buildPool } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
@@ -75,25 +75,25 @@ describe('membership/joining/member-config', () => {
   }
 
   it('adds the part of the new member, and leaves the others alone', () => {
-    assert.deepEqual(poolMembersWith(pool, 'n2', [entry()]), [
+    assert.deepEqual(poolMembersWithConfig(pool, 'n2', [entry()]), [
       { name: 'n1', source: '/srv/a' },
       { name: 'n2', source: '/srv/b' },
     ]);
-    assert.equal(poolMembersWith(pool, 'n2', [entry({ name: 'plain' })]), undefined);
+    assert.equal(poolMembersWithConfig(pool, 'n2', [entry({ name: 'plain' })]), undefined);
     const external = entry({
       entity: 'network',
       name: 'front',
       key: 'bridge.external_interfaces',
       value: 'eth7, eth8',
     });
-    assert.deepEqual(networkMembersWith(network, 'n2', [external])?.at(-1), {
+    assert.deepEqual(networkMembersWithConfig(network, 'n2', [external])?.at(-1), {
       name: 'n2',
       externalInterfaces: ['eth7', 'eth8'],
     });
   });
 
   it('replaces the part of a member that tries again', () => {
-    assert.deepEqual(poolMembersWith(pool, 'n1', [entry()]), [{ name: 'n1', source: '/srv/b' }]);
+    assert.deepEqual(poolMembersWithConfig(pool, 'n1', [entry()]), [{ name: 'n1', source: '/srv/b' }]);
   });
 
   it('records the settings of hosts that join concurrently', async () => {

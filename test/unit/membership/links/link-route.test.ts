@@ -5,12 +5,12 @@ import { createFlowControl } from '../../../../src/apiserver/flow/flow-control.t
 import { handleRequest, type RequestDeps } from '../../../../src/apiserver/handle-request.ts';
 import type { Exchange } from '../../../../src/apiserver/http/exchange.ts';
 import { createLinkRoute, type LinkRouteDeps } from '../../../../src/membership/links/link-route.ts';
-import { signOwnCertificate } from '../../../../src/membership/pki/certificates.ts';
+import { createSelfSignedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 
 describe('membership/links/link-route', () => {
   const makeCertificate = async () =>
-    new X509Certificate(await signOwnCertificate(createPrivateKeyPem(), 'rome', Date.now()));
+    new X509Certificate(await createSelfSignedCertificate(createPrivateKeyPem(), 'rome', Date.now()));
 
   it("admits a link's key, and no other, when anonymous clients have used up their limit", async () => {
     const own = await makeCertificate();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { linkProxyPath } from '../../../../src/api/link/link.ts';
 import { parseRequestInfo } from '../../../../src/apiserver/http/request-info.ts';
-import { headersBack, headersOn, pathBehind } from '../../../../src/membership/links/pass-on.ts';
+import { proxyResponseHeaders, proxyRequestHeaders, proxiedPathOf } from '../../../../src/membership/links/proxy-to-linked-cluster.ts';
 
 const proxy = linkProxyPath('b');
 const web = '/apis/muster.dev/v1alpha1/namespaces/default/instances/web';
@@ -17,7 +17,7 @@ describe('membership/links/proxied-head', () => {
   for (const { target, path, verb } of targets) {
     it(`requires the verb ${verb} for ${target}`, () => {
       const info = parseRequestInfo('GET', new URL(`https://localhost${target}`));
-      assert.deepEqual([pathBehind(target), info?.verb], [path, verb]);
+      assert.deepEqual([proxiedPathOf(target), info?.verb], [path, verb]);
     });
   }
 
@@ -31,7 +31,7 @@ describe('membership/links/proxied-head', () => {
       accept: '*/*',
       'muster-metadata-bytes': '7',
     };
-    assert.deepEqual(headersOn(headers, { hasBody: false, isUpgrade: false }), {
+    assert.deepEqual(proxyRequestHeaders(headers, { hasBody: false, isUpgrade: false }), {
       accept: '*/*',
       'muster-metadata-bytes': '7',
     });
@@ -44,7 +44,7 @@ describe('membership/links/proxied-head', () => {
       'content-type': 'text/html',
       'content-security-policy': '',
     };
-    assert.deepEqual(headersBack(headers), {
+    assert.deepEqual(proxyResponseHeaders(headers), {
       'content-type': 'text/html',
       'content-security-policy': 'sandbox',
       'x-content-type-options': 'nosniff',

@@ -4,7 +4,7 @@ import {
   createAuthority,
   signClientCertificate,
   signMemberCertificate,
-  signOwnCertificate,
+  createSelfSignedCertificate,
 } from '../../../../src/membership/pki/certificates.ts';
 import {
   createPrivateKeyPem,
@@ -64,7 +64,7 @@ describe('membership/pki/certificates', () => {
 
   it('creates a self-signed certificate with which a host proves its key', async () => {
     const keyPem = createPrivateKeyPem();
-    const certPem = await signOwnCertificate(keyPem, 'n2', nowMs);
+    const certPem = await createSelfSignedCertificate(keyPem, 'n2', nowMs);
     assert.equal(
       pinOfKey(new X509Certificate(certPem).publicKey),
       pinOfKey(createPublicKey(publicKeyPemOf(keyPem))),

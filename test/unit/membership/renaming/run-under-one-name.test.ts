@@ -4,10 +4,10 @@ import { systemClock } from '../../../../src/base/clock.ts';
 import type { Peer } from '../../../../src/consensus/membership/membership.ts';
 import { encodePeer, peersPrefix } from '../../../../src/consensus/membership/peer-entry.ts';
 import { StoredPeerDirectory } from '../../../../src/consensus/membership/stored-peer-directory.ts';
-import { runUnderOwnName } from '../../../../src/membership/renaming/run-under-one-name.ts';
+import { runWhileNameIsCurrent } from '../../../../src/membership/renaming/run-under-one-name.ts';
 import { InMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
-describe('runUnderOwnName', () => {
+describe('runWhileNameIsCurrent', () => {
   const peer: Peer = { id: '7', name: 'n7', address: 'n7:8443', publicKeySha256: '7', failureDomain: 0 };
 
   /** Runs for a member that was started as `name`; `is` writes its record as the others would. */
@@ -25,7 +25,7 @@ describe('runUnderOwnName', () => {
       });
       state.isRunning = false;
     };
-    const done = runUnderOwnName({ peers, self: { id: '7', name }, clock: systemClock }, work, stop.signal);
+    const done = runWhileNameIsCurrent({ peers, self: { id: '7', name }, clock: systemClock }, work, stop.signal);
     return {
       state,
       async is(names: Partial<Peer>) {

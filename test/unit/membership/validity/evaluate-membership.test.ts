@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { TombstoneReason } from '../../../../src/consensus/membership/peer-entry.ts';
 import {
   decideStart,
-  isReleased,
+  isGracefullyRemoved,
   evaluateMembership,
 } from '../../../../src/membership/validity/evaluate-membership.ts';
 import type {
@@ -64,10 +64,10 @@ describe('membership/validity/evaluate-membership', () => {
   it('resets only a host that was removed gracefully', () => {
     const tombstone = { ...peer('7', 'k'), reason: 'removed' } as const;
     const evaluate = (found: typeof tombstone & { readonly isReleased?: true }) =>
-      isReleased('7', { findTombstone: () => found });
+      isGracefullyRemoved('7', { findTombstone: () => found });
     assert.equal(evaluate({ ...tombstone, isReleased: true }), true);
     assert.equal(evaluate(tombstone), false);
-    assert.equal(isReleased('7', { findTombstone: () => undefined }), false);
+    assert.equal(isGracefullyRemoved('7', { findTombstone: () => undefined }), false);
     const expelled = { ...answer('removed'), isReleased: true } as const;
     assert.deepEqual(decideStart([expelled], 1), {
       kind: 'stay down',

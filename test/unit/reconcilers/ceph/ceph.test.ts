@@ -5,13 +5,13 @@ import type {
 } from '../../../../src/api/generated/ceph-cluster.ts';
 import type { Member, MemberStatusCeph } from '../../../../src/api/generated/member.ts';
 import { forceRemovalAnnotation, inUseFinalizer } from '../../../../src/api/names.ts';
-import { listCephPartsOn } from '../../../../src/api/storage/ceph.ts';
+import { listCephDisksAndMonitorsOn } from '../../../../src/api/storage/ceph.ts';
 import type { CephDeps } from '../../../../src/reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../../../../src/reconcilers/ceph/disk.ts';
-import { healthy, ready, redundant } from '../../../../src/reconcilers/ceph/health.ts';
-import { ending, keys, viewUse } from '../../../../src/reconcilers/ceph/life.ts';
-import { monitors } from '../../../../src/reconcilers/ceph/monitors.ts';
-import { restarts } from '../../../../src/reconcilers/ceph/restarts.ts';
+import { healthyConditionStep, readyConditionStep, redundantConditionStep } from '../../../../src/reconcilers/ceph/health.ts';
+import { teardownStep, createCephKeysStep, listDeletionBlockers } from '../../../../src/reconcilers/ceph/life.ts';
+import { chooseMonitorsStep } from '../../../../src/reconcilers/ceph/monitors.ts';
+import { rollingRestartStep } from '../../../../src/reconcilers/ceph/restarts.ts';
 import {
   buildCeph,
   buildCephDisk,
@@ -80,7 +80,7 @@ describe('reconcilers/ceph: monitors', () => {
           ? undefined
           : { by: 'a', monitors: seats.map(({ name }) => name), quorum: split(quorum) };
       const draft = buildCeph({ status: { keeper: 'a', monitors: seats, report } });
-      await runStep(monitors, draft, depsOf({ listMembers: () => split(all).map((word) => member(word)) }));
+      await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => split(all).map((word) => member(word)) }));
       assert.deepEqual(
         draft.status.monitors?.map(({ name }) => name),
         split(want),
@@ -95,13 +95,13 @@ describe('reconcilers/ceph: monitors', () => {
       status: { founded: true, keeper: 'a', monitors: seats, report: { by: 'a', problem: 'silence' } },
     });
     for (const _pass of [1, 2])
-      await runStep(monitors, draft, depsOf({ listMembers: () => [member('a'), member('b')] }));
+      await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => [member('a'), member('b')] }));
     assert.equal(draft.status.keeper, 'b');
   });
 
   it('are never bootstrapped a second time', async () => {
     const draft = buildCeph({ status: { founded: true, keeper: 'a', monitors: [seat] } });
-    await runStep(monitors, draft, depsOf({ listMembers: () => [member('b')] }));
+    await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => [member('b')] }));
     assert.deepEqual([draft.status.monitors, draft.status.keeper], [[seat], undefined]);
   });
 
@@ -113,9 +113,9 @@ describe('reconcilers/ceph: monitors', () => {
       const draft = buildCeph({
         status: { keeper: 'a', monitors: [seat], report: { by: 'a', monitors: [...counted], quorum: ['a'] } },
       });
-      await runStep(monitors, draft, depsOf({ listMembers: () => [member('a'), member('b', ceph)] }));
+      await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => [member('a'), member('b', ceph)] }));
       assert.deepEqual(draft.status.monitors, [seat]);
-      assert.deepEqual(listCephPartsOn('b', draft, []), counted.length === 2 ? ['monitor b'] : []);
+      assert.deepEqual(listCephDisksAndMonitorsOn('b', draft, []), counted.length === 2 ? ['monitor b'] : []);
     }
   });
 });
@@ -137,7 +137,7 @@ describe('reconcilers/ceph: restarts', () => {
         member('a', { daemons: daemonsOf(ofA) }),
         member('b', { daemons: daemonsOf(ofB), version }),
       ];
-      await runStep(restarts, draft, depsOf({ listMembers: () => all }));
+      await runStep(rollingRestartStep, draft, depsOf({ listMembers: () => all }));
       assert.equal(draft.status.restart, want);
     });
 
@@ -147,7 +147,7 @@ describe('reconcilers/ceph: restarts', () => {
       member('a', { daemons: daemonsOf('osd.0:Outdated') }),
       buildMember('b', { spec: { update: 'now' } }),
     ];
-    await runStep(restarts, draft, depsOf({ listMembers: () => all }));
+    await runStep(rollingRestartStep, draft, depsOf({ listMembers: () => all }));
     assert.equal(draft.status.restart, undefined);
   });
 });
@@ -194,7 +194,7 @@ describe('reconcilers/ceph: conditions', () => {
   for (const [index, [status, ...wants]] of cases.entries())
     it(`${index}: ${wants.map((want) => want?.source).join(', ')}`, async () => {
       const draft = buildCeph({ spec: { fileSystem: true }, status });
-      for (const [at, step] of [ready, healthy, redundant].entries())
+      for (const [at, step] of [readyConditionStep, healthyConditionStep, redundantConditionStep].entries())
         assert.match(await runStep(step, draft, depsOf({ listDisks })), wants[at] ?? /./);
     });
 
@@ -203,7 +203,7 @@ describe('reconcilers/ceph: conditions', () => {
       member('a', { message: 'no key', daemons: [{ name: 'mgr.a', state: 'Failed', message: 'boom' }] }),
     ];
     const said = await runStep(
-      healthy,
+      healthyConditionStep,
       buildCeph({ status: statusOf({}) }),
       depsOf({ listDisks, listMembers: () => all }),
     );
@@ -282,15 +282,15 @@ describe('reconcilers/ceph: its end', () => {
   ] as const)
     it(what, async () => {
       const draft = buildCeph({ deletionTimestamp, status: { founded: true } });
-      const use = viewUse(
+      const use = listDeletionBlockers(
         depsOf({ getCluster: () => draft, listPools: () => pools, listDisks: () => disks }),
       );
       const resets: string[] = [];
-      await runStep(ending, draft, { ...use, resetPools: () => Promise.resolve(void resets.push('pools')) });
+      await runStep(teardownStep, draft, { ...use, resetPools: () => Promise.resolve(void resets.push('pools')) });
       assert.deepEqual(resets, want ? ['pools'] : []);
       const secret = { isThere: true };
       const set = (isThere: boolean) => () => Promise.resolve(void (secret.isThere = isThere));
-      await runStep(keys, draft, { makeKeys: set(true), deleteKeys: set(false) });
+      await runStep(createCephKeysStep, draft, { makeKeys: set(true), deleteKeys: set(false) });
       assert.deepEqual(
         [draft.status.ending, secret.isThere, use.listHolders(draft).length],
         [want, !want, want ? 0 : 1],

@@ -5,7 +5,7 @@ import {
   planAcme,
   reportFailure,
   type AcmeStatus,
-  type AcmeWorld,
+  type AcmePlanInputs,
 } from '../../../../src/reconcilers/cluster/acme-plan.ts';
 
 const minuteMs = 60_000;
@@ -13,11 +13,11 @@ const dayMs = 86_400_000;
 const directoryURL = 'https://ca.example/dir';
 const settings = { ...acmeSettings(undefined), domains: ['a.example'], agreeToTerms: true, directoryURL };
 const held = { domains: ['a.example'], directoryURL, validFromMs: 0, expiresMs: 90 * dayMs };
-const world: AcmeWorld = { settings, digest: 'one', held: undefined, status: undefined, nowMs: 0 };
+const world: AcmePlanInputs = { settings, digest: 'one', held: undefined, status: undefined, nowMs: 0 };
 const waiting: AcmeStatus = { attempts: 4, settings: 'one', nextAttemptAt: formatTimestamp(dayMs) };
 
 describe('reconcilers/cluster/acme-plan', () => {
-  const cases: readonly (Partial<AcmeWorld> & { readonly name: string; readonly want: string })[] = [
+  const cases: readonly (Partial<AcmePlanInputs> & { readonly name: string; readonly want: string })[] = [
     { name: 'does nothing without domains', settings: { ...settings, domains: [] }, want: 'off' },
     {
       name: 'asks nobody before the terms are agreed to',

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import {
   memberRotationCondition,
   type RotationStep,
-  type RotationView,
+  type PublicRotationState,
 } from '../../../../src/api/cluster/authority.ts';
 import type { Cluster } from '../../../../src/api/generated/cluster.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
@@ -11,7 +11,7 @@ import { musterApiVersion } from '../../../../src/api/meta.ts';
 import {
   caRotation,
   decideRotation,
-  type RotationMove,
+  type NextRotationAction,
 } from '../../../../src/reconcilers/cluster/ca-rotation.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { buildCondition, buildMember, neverAborted } from '../../../support/build-objects.ts';
@@ -21,7 +21,7 @@ const nowMs = Date.UTC(2026, 0, 10);
 const past = '2026-01-01T00:00:00Z';
 const future = '2026-02-01T00:00:00Z';
 
-function view(step: RotationStep, differences: Partial<RotationView> = {}): RotationView {
+function view(step: RotationStep, differences: Partial<PublicRotationState> = {}): PublicRotationState {
   return { step, id, startedAt: past, endsAt: future, ...differences };
 }
 
@@ -45,16 +45,16 @@ function world(texts: readonly string[]): {
   };
 }
 
-function decide(from: RotationView, texts: readonly string[]) {
+function decide(from: PublicRotationState, texts: readonly string[]) {
   const { names, members } = world(texts);
   return decideRotation(from, names, members, nowMs);
 }
 
 const moves: readonly {
   readonly name: string;
-  readonly view: RotationView;
+  readonly view: PublicRotationState;
   readonly members: readonly string[];
-  readonly next?: RotationMove;
+  readonly next?: NextRotationAction;
   readonly missing?: string;
   readonly away?: string;
 }[] = [
@@ -151,8 +151,8 @@ describe('reconcilers/cluster/ca-rotation', () => {
     });
   }
 
-  async function run(exchange: RotationView | undefined, members: readonly string[]) {
-    const made: RotationMove[] = [];
+  async function run(exchange: PublicRotationState | undefined, members: readonly string[]) {
+    const made: NextRotationAction[] = [];
     const outcome = await caRotation.run(
       emptyCluster(),
       {

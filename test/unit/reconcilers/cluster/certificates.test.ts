@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { musterApiVersion } from '../../../../src/api/meta.ts';
-import { certificates } from '../../../../src/reconcilers/cluster/certificates.ts';
+import { certificateExpiryStep } from '../../../../src/reconcilers/cluster/certificates.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
 
 const { signal } = new AbortController();
@@ -23,7 +23,7 @@ describe('reconcilers/cluster/certificates', () => {
 
   it('reports no problem while no member does', async () => {
     const fine = buildCondition('CertificateValid', { status: 'True' });
-    const outcome = await certificates.run(
+    const outcome = await certificateExpiryStep.run(
       cluster,
       { listMembers: () => [member('n1', fine), member('n2')] },
       signal,
@@ -33,7 +33,7 @@ describe('reconcilers/cluster/certificates', () => {
 
   it('names every member with a problem, and each problem once', async () => {
     const listMembers = () => [member('n1', expiring), member('n2'), member('n3', expiring)];
-    const outcome = await certificates.run(cluster, { listMembers }, signal);
+    const outcome = await certificateExpiryStep.run(cluster, { listMembers }, signal);
     assert.deepEqual(outcome, {
       kind: 'blocked',
       reason: 'ExpiresInSevenDays',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Cluster } from '../../../../src/api/generated/cluster.ts';
-import { membership, type NodeView } from '../../../../src/reconcilers/cluster/membership.ts';
+import { membershipStatusStep, type RaftNodeView } from '../../../../src/reconcilers/cluster/membership.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { runStep } from '../../../support/build-objects.ts';
 
@@ -16,7 +16,7 @@ function buildCluster(): Draft<Cluster> {
 }
 
 describe('reconcilers/cluster/membership', () => {
-  const nodes: NodeView[] = [
+  const nodes: RaftNodeView[] = [
     { name: 'a', isVoter: true, isLeader: false },
     { name: 'b', isVoter: true, isLeader: true },
     { name: 'c', isVoter: false, isLeader: false },
@@ -36,7 +36,7 @@ describe('reconcilers/cluster/membership', () => {
   for (const { name, nodes: known, want } of cases) {
     it(name, async () => {
       const cluster = buildCluster();
-      await runStep(membership, cluster, { clusterId: 'c-1', memberCount: () => 4, nodes: () => known });
+      await runStep(membershipStatusStep, cluster, { clusterId: 'c-1', memberCount: () => 4, nodes: () => known });
       assert.deepEqual(cluster.status, want);
     });
   }

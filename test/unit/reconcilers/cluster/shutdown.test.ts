@@ -6,7 +6,7 @@ import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { MemberStatus } from '../../../../src/api/generated/member.ts';
 import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
 import { planShutdown, type ShutdownFacts } from '../../../../src/reconcilers/cluster/shutdown.ts';
-import { awaited } from '../../../../src/reconcilers/member/awaited.ts';
+import { expectedAbsenceStep } from '../../../../src/reconcilers/member/awaited.ts';
 import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
 
 const offline = { conditions: [buildCondition('Online', { status: 'False' })] };
@@ -146,7 +146,7 @@ describe('a member that is missing', () => {
       isColdStart,
       isShuttingDown: () => isShuttingDown,
     };
-    await awaited.run(draft, deps, neverAborted);
+    await expectedAbsenceStep.run(draft, deps, neverAborted);
     return draft.status.awaitedSince !== undefined;
   }
   const marked = { ...offline, awaitedSince: formatTimestamp(0) };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Conditioned } from '../../../../src/api/conditions.ts';
+import type { ObjectWithConditions } from '../../../../src/api/conditions.ts';
 import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../../../src/api/generated/cluster.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { planUpgrade } from '../../../../src/reconcilers/cluster/upgrade.ts';
@@ -38,7 +38,7 @@ interface Case {
   readonly desired?: Partial<ClusterUpgrade>;
   readonly before?: Partial<ClusterStatusUpgrade>;
   readonly members?: readonly Member[];
-  readonly storage?: readonly Conditioned[];
+  readonly storage?: readonly ObjectWithConditions[];
   readonly seconds?: number;
 }
 

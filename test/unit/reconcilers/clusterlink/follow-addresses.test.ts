@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { followAddresses, type Probed } from '../../../../src/reconcilers/clusterlink/follow-addresses.ts';
+import { chooseProbeAddresses, type ProbedRemoteMember } from '../../../../src/reconcilers/clusterlink/choose-probe-addresses.ts';
 
-const active = (address: string, ...told: string[]): Probed => ({ address, state: 'Active', told });
-const silent = (address: string): Probed => ({ address, state: 'Unreachable' });
+const active = (address: string, ...told: string[]): ProbedRemoteMember => ({ address, state: 'Active', told });
+const silent = (address: string): ProbedRemoteMember => ({ address, state: 'Unreachable' });
 
-describe('reconcilers/clusterlink/follow-addresses', () => {
+describe('reconcilers/clusterlink/choose-probe-addresses', () => {
   const cases = [
     { name: 'forgets nothing while nobody answers', probed: [silent('a:1')], want: undefined },
     { name: 'learns of a new member', probed: [active('b:1', 'b:1', 'a:1')], want: ['a:1', 'b:1'] },
@@ -28,7 +28,7 @@ describe('reconcilers/clusterlink/follow-addresses', () => {
   ];
   for (const { name, probed, want } of cases) {
     it(name, () => {
-      assert.deepEqual(followAddresses(probed), want);
+      assert.deepEqual(chooseProbeAddresses(probed), want);
     });
   }
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import {
   describeLink,
-  type Finding,
+  type LinkCheckResult,
   type RemoteMember,
 } from '../../../../src/reconcilers/clusterlink/link-status.ts';
 
@@ -12,14 +12,14 @@ const link: ClusterLink = {
   metadata: { name: 'b' },
   spec: {},
 };
-const asked = (...states: RemoteMember['state'][]): Finding => ({
+const asked = (...states: RemoteMember['state'][]): LinkCheckResult => ({
   kind: 'asked',
   fingerprint: 'f',
   members: states.map((state, index) => ({ address: `m${index}:1`, state })),
 });
 
 describe('reconcilers/clusterlink/link-status', () => {
-  const cases: readonly (readonly [Finding, string])[] = [
+  const cases: readonly (readonly [LinkCheckResult, string])[] = [
     [{ kind: 'pending', reason: 'TokenIssued', message: '' }, 'pending False TokenIssued - Normal 10000'],
     [{ kind: 'pending', reason: 'TokenRefused', message: '' }, 'pending False TokenRefused - Warning 300000'],
     [{ kind: 'accepted', fingerprint: 'f' }, 'active True Accepted - Normal 300000'],
@@ -56,7 +56,7 @@ describe('reconcilers/clusterlink/link-status', () => {
   ] as const;
   for (const [what, told, want] of estates) {
     it(what, () => {
-      const finding = { ...asked('Active'), estates: structuredClone(told) } as Finding; // only read
+      const finding = { ...asked('Active'), estates: structuredClone(told) } as LinkCheckResult; // only read
       assert.deepEqual(describeLink({ ...link, status: { estate: known } }, finding, 0).status.estate, want);
     });
   }

@@ -3,8 +3,8 @@ import { healingSettings } from '../../../../src/api/defaults.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { fencedAnnotation } from '../../../../src/api/names.ts';
 import {
-  evaluateMember,
-  type Healing,
+  evaluateMemberHealing,
+  type MemberHealingStatus,
   type MemberFacts,
 } from '../../../../src/reconcilers/healing/member-healing.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
@@ -17,7 +17,7 @@ describe('reconcilers/healing/member-healing', () => {
       status: { conditions: [offline], ...status },
     });
   const back = (status: Member['status']) => buildMember('a', { status });
-  const was = (state: Healing['state'], reconciled = false) => ({
+  const was = (state: MemberHealingStatus['state'], reconciled = false) => ({
     healing: { state, message: '', reconciled },
   });
   const planned = { shutDownAt: '2026-01-01T00:00:00Z' };
@@ -69,7 +69,7 @@ describe('reconcilers/healing/member-healing', () => {
   ];
   for (const [name, member, facts, want] of cases) {
     it(name, () => {
-      const { state = '', message = '' } = evaluateMember(member, { ...usual, ...facts }) ?? {};
+      const { state = '', message = '' } = evaluateMemberHealing(member, { ...usual, ...facts }) ?? {};
       assert.match(`${state}: ${message}`, want);
     });
   }
@@ -77,7 +77,7 @@ describe('reconcilers/healing/member-healing', () => {
   it("adds the watchdog's timeout to the bound", () => {
     const both = [undefined, '/dev/watchdog'].map((watchdog) => buildMember('a', { spec: { watchdog } }));
     assert.deepEqual(
-      both.map((member) => evaluateMember(member, usual)?.boundSeconds),
+      both.map((member) => evaluateMemberHealing(member, usual)?.boundSeconds),
       [118, 158],
     );
   });

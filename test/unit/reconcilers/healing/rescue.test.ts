@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { isSetBackSince } from '../../../../src/api/healing/run-lease.ts';
-import { findPromoted } from '../../../../src/api/healing/standby.ts';
-import { findRescue, healOn } from '../../../../src/reconcilers/healing/rescue.ts';
-import type { FindPlace } from '../../../../src/reconcilers/placement/place.ts';
+import { isHealedFromStandbySince } from '../../../../src/api/healing/run-lease.ts';
+import { findPromotedStandbyCopy } from '../../../../src/api/healing/standby.ts';
+import { findHealingTarget, reassignForHealing } from '../../../../src/reconcilers/healing/rescue.ts';
+import type { FindPlacement } from '../../../../src/reconcilers/placement/place.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 
-const findPlace: FindPlace = (_instance, { among, member = among?.[0] ?? 'any' }) =>
+const findPlace: FindPlacement = (_instance, { among, member = among?.[0] ?? 'any' }) =>
   member === 'off' || among?.[0] === 'ruled-out'
     ? { kind: 'none', reason: '', message: '' }
     : { kind: 'found', member, message: '' };
@@ -29,18 +29,18 @@ describe('reconcilers/healing/rescue', () => {
   for (const [name, reason, more, want] of cases) {
     it(name, () => {
       const web = buildInstance('web', { status: { member: 'a', imageDigest: 'made', ...more } });
-      const rescue = findRescue(web, { status: 'True', reason, message: '' }, findPlace);
-      if (rescue.kind === 'found') healOn(web, rescue, 0);
+      const rescue = findHealingTarget(web, { status: 'True', reason, message: '' }, findPlace);
+      if (rescue.kind === 'found') reassignForHealing(web, rescue, 0);
       assert.equal([web.status.member, web.status.healed?.disk, web.status.imageDigest].join(), want);
     });
   }
 
   it('remembers of all earlier disks that they may be newer, also after another healing', () => {
     const web = buildInstance('web', { status: { member: 'b', epoch: 2 } });
-    healOn(web, { member: 'c', disk: 'Standby' }, 0);
-    healOn(web, { member: 'd', disk: 'Source' }, 0);
+    reassignForHealing(web, { member: 'c', disk: 'Standby' }, 0);
+    reassignForHealing(web, { member: 'd', disk: 'Source' }, 0);
     assert.deepEqual(
-      [1, 2, 3].map((epoch) => isSetBackSince(web, epoch)),
+      [1, 2, 3].map((epoch) => isHealedFromStandbySince(web, epoch)),
       [true, true, false],
     );
   });
@@ -49,9 +49,9 @@ describe('reconcilers/healing/rescue', () => {
     const copy = { serial: 3, at: '' };
     const standby = { member: 'b', pool: 'new', former: { member: 'c', pool: 'old' }, copy };
     const web = buildInstance('web', { status: { member: 'a', standby } });
-    const rescue = findRescue(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace);
-    if (rescue.kind === 'found') healOn(web, rescue, 0);
-    assert.deepEqual([web.status.member, web.status.standby?.pool, findPromoted(web)], ['c', 'old', copy]);
+    const rescue = findHealingTarget(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace);
+    if (rescue.kind === 'found') reassignForHealing(web, rescue, 0);
+    assert.deepEqual([web.status.member, web.status.standby?.pool, findPromotedStandbyCopy(web)], ['c', 'old', copy]);
   });
 
   it('makes the spare its disk again when it goes back from a move out of a shared pool', () => {
@@ -59,7 +59,7 @@ describe('reconcilers/healing/rescue', () => {
     const web = buildInstance('web', {
       status: { member: 'a', move, spareDisk: { member: 'c', pool: 'common' } },
     });
-    healOn(web, { member: 'c', disk: 'Source' }, 0);
+    reassignForHealing(web, { member: 'c', disk: 'Source' }, 0);
     assert.deepEqual([web.status.sharedPool, web.status.spareDisk], ['common', undefined]);
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { planStandby, describeStandby } from '../../../../src/reconcilers/healing/standby.ts';
-import { findUnmet } from '../../../../src/reconcilers/healing/survival.ts';
+import { findSurvivalProblem } from '../../../../src/reconcilers/healing/survival.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -105,7 +105,7 @@ describe('reconcilers/healing/standby', () => {
     });
     assert.equal(describeStandby(object, undefined, { nowMs, volumes: [] })?.reason, 'Incomplete');
     const fate = { name: 'default/db', action: 'Heal', disk: 'Standby', message: 'why' } as const;
-    assert.equal(findUnmet({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }), 'why');
+    assert.equal(findSurvivalProblem({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }), 'why');
   });
 
   for (const [name, desired, status, want, more] of cases) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../src/api/generated/image.ts';
-import { importer } from '../../../../src/reconcilers/image/importer.ts';
+import { chooseImportMemberStep } from '../../../../src/reconcilers/image/importer.ts';
 import { buildImage, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/image/importer', () => {
@@ -39,7 +39,7 @@ describe('reconcilers/image/importer', () => {
   for (const { name, source = remote, status = {}, online = ['a'], want } of cases) {
     it(name, async () => {
       const image = buildImage('debian', { spec: { source }, status: { ...status } });
-      await runStep(importer, image, {
+      await runStep(chooseImportMemberStep, image, {
         listOnlineMembers: () => online,
         memberOfSnapshot: (snapshot) => (snapshot === 'web.taken' ? 'c' : undefined),
       });

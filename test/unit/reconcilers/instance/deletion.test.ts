@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import { deletion, findQuietMs } from '../../../../src/reconcilers/instance/deletion.ts';
+import { deletionStatusStep, findStatusDeferralMs } from '../../../../src/reconcilers/instance/deletion.ts';
 import { finalizer } from '../../../../src/reconcilers/instance/finalizer.ts';
 import { buildCondition, buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
@@ -47,7 +47,7 @@ describe('reconcilers/instance/deletion', () => {
       });
       const getMember = (wanted: string): Member | undefined =>
         members.find(({ metadata }) => metadata.name === wanted);
-      const outcome = await runStep(deletion, instance, { getMember });
+      const outcome = await runStep(deletionStatusStep, instance, { getMember });
       const hasMember = (wanted: string): boolean => getMember(wanted) !== undefined;
       await runStep(finalizer, instance, { hasMember });
       assert.deepEqual([outcome, instance.metadata.finalizers], [want, keeps]);
@@ -61,7 +61,7 @@ describe('reconcilers/instance/deletion', () => {
     const move = { from: 'a', to: 'b', reason: 'Requested', phase: 'Starting' } as const;
     const instance = buildInstance('web', { status: { member: 'b', move } });
     const run = (source?: Member) =>
-      runStep(deletion, instance, { getMember: (name) => (name === 'a' ? source : buildMember(name)) });
+      runStep(deletionStatusStep, instance, { getMember: (name) => (name === 'a' ? source : buildMember(name)) });
     assert.match(await run(offline), /member a is offline/);
     assert.deepEqual(instance.status.move, move);
     await run();
@@ -77,7 +77,7 @@ describe('reconcilers/instance/deletion: when it is told', () => {
     ['at once when it was stamped by a clock that is ahead', -60_000, undefined],
   ] as const) {
     it(name, () => {
-      assert.equal(findQuietMs({ deletionTimestamp }, Date.parse(deletionTimestamp) + ageMs), want);
+      assert.equal(findStatusDeferralMs({ deletionTimestamp }, Date.parse(deletionTimestamp) + ageMs), want);
     });
   }
 });

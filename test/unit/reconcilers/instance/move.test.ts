@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
 import { move, retryMove } from '../../../../src/reconcilers/instance/move.ts';
-import { withMove } from '../../../../src/reconcilers/move/describe.ts';
+import { withMoveProgress } from '../../../../src/reconcilers/move/describe.ts';
 import type { MoveDeps } from '../../../../src/reconcilers/move/move-deps.ts';
 import { settled } from '../../../../src/reconcilers/step.ts';
 import {
@@ -247,7 +247,7 @@ describe('reconcilers/instance/move', () => {
   ];
   for (const [wanted, status, want] of conditionTexts) {
     it(`says ${want.source}`, async () => {
-      assert.match(await runStep(withMove({ run: () => settled }), build(wanted, status), deps), want);
+      assert.match(await runStep(withMoveProgress({ run: () => settled }), build(wanted, status), deps), want);
     });
   }
 

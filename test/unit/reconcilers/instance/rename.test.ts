@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Instance, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
-import { planRename, renameSnapshot, takeOver } from '../../../../src/reconcilers/instance/rename.ts';
-import { held } from '../../../../src/reconcilers/snapshot/held.ts';
-import { following } from '../../../../src/reconcilers/snapshot/placement.ts';
+import { planRename, renameSnapshot, placeRenameTargetStep } from '../../../../src/reconcilers/instance/rename.ts';
+import { ownerAndFinalizerStep } from '../../../../src/reconcilers/snapshot/held.ts';
+import { followMovedSourceStep } from '../../../../src/reconcilers/snapshot/placement.ts';
 import { buildCondition, buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
 
 const time = '2026-01-01T00:00:00Z';
@@ -69,7 +69,7 @@ describe('reconcilers/instance/rename', () => {
   ] as const;
   for (const [name, draft, from, want, member] of places) {
     it(name, async () => {
-      assert.match(await runStep(takeOver, draft, { getInstance: () => from }), want);
+      assert.match(await runStep(placeRenameTargetStep, draft, { getInstance: () => from }), want);
       assert.equal(draft.status.member, member);
     });
   }
@@ -108,8 +108,8 @@ describe('reconcilers/instance/rename', () => {
     const renamed = renameSnapshot(snapshot, { name: 'shop', uid: 'new' }) ?? assert.fail();
     const draft = { ...renamed, metadata: { ...renamed.metadata, deletionTimestamp: time }, status: {} };
     const deps = { getSource: () => former({ member: 'b' }, { uid: 'new' }), hasMember: () => true };
-    await runStep(held, draft, deps);
-    await runStep(following, draft, deps);
+    await runStep(ownerAndFinalizerStep, draft, deps);
+    await runStep(followMovedSourceStep, draft, deps);
     assert.deepEqual([draft.metadata.finalizers?.length, draft.status], [1, { member: 'b' }]);
   });
 
@@ -119,7 +119,7 @@ describe('reconcilers/instance/rename', () => {
       ['later', 'a'],
     ] as const) {
       const draft = { ...snapshot, status: { member: 'a' } };
-      await runStep(following, draft, { getSource: () => former({ member: 'b' }, { uid }) });
+      await runStep(followMovedSourceStep, draft, { getSource: () => former({ member: 'b' }, { uid }) });
       assert.equal(draft.status.member, want);
     }
   });

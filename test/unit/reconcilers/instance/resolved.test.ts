@@ -5,7 +5,7 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
 import type { StoragePool } from '../../../../src/api/generated/storage-pool.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
-import { resolved, type Lookup } from '../../../../src/reconcilers/instance/resolved.ts';
+import { resolveReferencesStep, type Lookup } from '../../../../src/reconcilers/instance/resolved.ts';
 import {
   buildCondition,
   buildImage,
@@ -207,7 +207,7 @@ describe('reconcilers/instance/resolved', () => {
   for (const { name, spec = {}, status = {}, image, profiles = [defaultProfile], want, ...given } of cases) {
     it(name, async () => {
       const draft = buildInstance('web', { spec, status: { ...status } });
-      const outcome = await runStep(resolved, draft, {
+      const outcome = await runStep(resolveReferencesStep, draft, {
         images: lookup(image ?? busybox),
         profiles: lookup(...profiles),
         pools: lookup(...(given.pools ?? [buildPool('local')])),

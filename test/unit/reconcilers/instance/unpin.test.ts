@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { unpin } from '../../../../src/reconcilers/instance/unpin.ts';
+import { unpinFromRemovedMemberStep } from '../../../../src/reconcilers/instance/unpin.ts';
 import { buildCondition, buildInstance, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/instance/unpin', () => {
@@ -18,7 +18,7 @@ describe('reconcilers/instance/unpin', () => {
       spec: { placement: { member: 'gone' } },
       status: { member: 'a', lastMove, conditions: [buildCondition('Resolved', { status: 'False' })] },
     });
-    await runStep(unpin, draft, { hasMember: (one) => one === 'a' });
+    await runStep(unpinFromRemovedMemberStep, draft, { hasMember: (one) => one === 'a' });
     assert.deepEqual(draft.spec.placement, {});
   });
 
@@ -29,7 +29,7 @@ describe('reconcilers/instance/unpin', () => {
         status: { member, conditions: [buildCondition('Resolved', { status, observedGeneration })] },
       });
       draft.metadata.generation = 2;
-      await runStep(unpin, draft, { hasMember: (one) => ['a', 'b'].includes(one) });
+      await runStep(unpinFromRemovedMemberStep, draft, { hasMember: (one) => ['a', 'b'].includes(one) });
       assert.deepEqual([draft.spec.placement?.member, draft.spec.placement?.placementGroup], [want, 'apart']);
     });
   }

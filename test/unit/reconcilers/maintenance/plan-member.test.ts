@@ -4,7 +4,7 @@ import type { Member } from '../../../../src/api/generated/member.ts';
 import { findActiveMove } from '../../../../src/api/instance/claim.ts';
 import type { MaintenanceDeps } from '../../../../src/reconcilers/maintenance/plan.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
-import { planRelease } from '../../../../src/reconcilers/maintenance/return.ts';
+import { planEvacuationCleanup } from '../../../../src/reconcilers/maintenance/return.ts';
 import { buildCondition, buildMember, type Differences } from '../../../support/build-objects.ts';
 import {
   buildBudget,
@@ -227,7 +227,7 @@ describe('reconcilers/maintenance/return: what is taken back', () => {
   for (const [name, a, instance, want] of cases) {
     it(name, () => {
       const deps = buildMaintenanceDeps([buildMember('a', a), buildMember('b')], []);
-      assert.deepEqual(planRelease(buildRunning('web', instance), deps), want);
+      assert.deepEqual(planEvacuationCleanup(buildRunning('web', instance), deps), want);
     });
   }
 });
@@ -267,7 +267,7 @@ describe('reconcilers/maintenance/plan-member: boot order', () => {
   }
 });
 
-describe('reconcilers/maintenance/find-moving-peer', () => {
+describe('reconcilers/maintenance/find-moving-forward-target', () => {
   const targets = [{ instance: 'one' }, { instance: 'two' }];
   const forwardsIn = () => [
     {

@@ -4,7 +4,7 @@ import { rebalancingSettings } from '../../../../src/api/defaults.ts';
 import type { ClusterRebalancing } from '../../../../src/api/generated/cluster.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import {
-  evaluateHold,
+  evaluateRebalanceDelay,
   planRebalance,
   type RebalanceDeps,
 } from '../../../../src/reconcilers/maintenance/rebalance.ts';
@@ -116,10 +116,10 @@ describe('reconcilers/maintenance/rebalance', () => {
   });
 
   it('waits for the hold time, which restarts after a break and after each round', () => {
-    assert.deepEqual(evaluateHold(undefined, true, 5_000, 10), { isDue: false, sinceMs: 5_000 });
-    assert.deepEqual(evaluateHold(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
-    assert.deepEqual(evaluateHold(5_000, false, 15_000, 10), { isDue: false });
-    assert.deepEqual(evaluateHold(5_000, true, 15_000, 10), { isDue: true });
+    assert.deepEqual(evaluateRebalanceDelay(undefined, true, 5_000, 10), { isDue: false, sinceMs: 5_000 });
+    assert.deepEqual(evaluateRebalanceDelay(5_000, true, 14_000, 10), { isDue: false, sinceMs: 5_000 });
+    assert.deepEqual(evaluateRebalanceDelay(5_000, false, 15_000, 10), { isDue: false });
+    assert.deepEqual(evaluateRebalanceDelay(5_000, true, 15_000, 10), { isDue: true });
   });
 
   it('skips a member with hundreds of instances that are too small to help', () => {

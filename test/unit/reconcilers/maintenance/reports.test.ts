@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { MaintenanceReview } from '../../../../src/api/generated/maintenance-review.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import { allowance } from '../../../../src/reconcilers/disruptionbudget/allowance.ts';
+import { allowedDisruptionsStep } from '../../../../src/reconcilers/disruptionbudget/allowance.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
-import { answer, expiry, type ReviewDeps } from '../../../../src/reconcilers/maintenance/review.ts';
+import { computeReviewPlanStep, expiry, type ReviewDeps } from '../../../../src/reconcilers/maintenance/review.ts';
 import { describeMaintenance, evacuationProgress } from '../../../../src/reconcilers/member/evacuation.ts';
 import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
 import {
@@ -67,7 +67,7 @@ describe('reconcilers/maintenance: what is reported', () => {
   ] as const) {
     it(`a review: ${Object.values(spec).join(' ')}`, async () => {
       const review = buildReview(spec);
-      assert.equal(await runStep(answer, review, deps), outcome);
+      assert.equal(await runStep(computeReviewPlanStep, review, deps), outcome);
       assert.deepEqual(
         review.status.instances?.map(({ to }) => to),
         targets,
@@ -77,7 +77,7 @@ describe('reconcilers/maintenance: what is reported', () => {
 
   it('a review of a removal names all that would be lost', async () => {
     const review = buildReview({ action: 'Remove', member: 'a' });
-    await runStep(answer, review, deps);
+    await runStep(computeReviewPlanStep, review, deps);
     assert.deepEqual(review.status.counts, { Delete: 1 });
     assert.deepEqual(review.status.obstacles, [
       'it will leave when its instances are gone: default/web',
@@ -88,7 +88,7 @@ describe('reconcilers/maintenance: what is reported', () => {
   it('a review is answered once, and goes after ten minutes', async () => {
     const status = { conditions: [buildCondition('Ready', { message: 'then' })] };
     const review = { ...buildReview({ action: 'Rebalance' }), status };
-    assert.equal(await runStep(answer, review, deps), 'settled: then');
+    assert.equal(await runStep(computeReviewPlanStep, review, deps), 'settled: then');
     assert.equal(await runStep(expiry, review, deps), 'settled');
     await assert.rejects(runStep(expiry, buildReview(review.spec, 49), deps), /removed/);
   });
@@ -110,11 +110,11 @@ describe('reconcilers/maintenance: what is reported', () => {
 
   it('a budget says whether it is spent', async () => {
     assert.equal(
-      await runStep(allowance, buildBudget({ maxUnavailable: 1 }), deps),
+      await runStep(allowedDisruptionsStep, buildBudget({ maxUnavailable: 1 }), deps),
       'settled: 1 of 1 are available',
     );
     assert.equal(
-      await runStep(allowance, buildBudget({ minAvailable: 1 }), deps),
+      await runStep(allowedDisruptionsStep, buildBudget({ minAvailable: 1 }), deps),
       'settled False: Spent: 1 of 1 are available',
     );
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { discardAnnotation } from '../../../../src/api/names.ts';
-import { discards } from '../../../../src/reconcilers/member/discards.ts';
+import { discardStraysAnnotation } from '../../../../src/api/names.ts';
+import { pruneDiscardRequestsStep } from '../../../../src/reconcilers/member/discards.ts';
 import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/member/discards', () => {
@@ -16,7 +16,7 @@ describe('reconcilers/member/discards', () => {
       const others = { note: 'mine' };
       draft.metadata.annotations = {
         ...others,
-        ...(desired === undefined ? {} : { [discardAnnotation]: desired }),
+        ...(desired === undefined ? {} : { [discardStraysAnnotation]: desired }),
       };
       draft.status.strays = strays.map((id) => ({
         id,
@@ -25,8 +25,8 @@ describe('reconcilers/member/discards', () => {
         state: 'Stopped',
         reason: 'Unknown',
       }));
-      await runStep(discards, draft, {});
-      const left = want === undefined ? {} : { [discardAnnotation]: want };
+      await runStep(pruneDiscardRequestsStep, draft, {});
+      const left = want === undefined ? {} : { [discardStraysAnnotation]: want };
       assert.deepEqual(draft.metadata.annotations, { ...others, ...left });
     });
   }

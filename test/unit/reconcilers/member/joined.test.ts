@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { joined } from '../../../../src/reconcilers/member/joined.ts';
+import { joinTokenStep } from '../../../../src/reconcilers/member/joined.ts';
 import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/member/joined', () => {
@@ -42,7 +42,7 @@ describe('reconcilers/member/joined', () => {
     it(name, async () => {
       const seen: string[] = [];
       const member = buildMember('a', { status: id === undefined ? {} : { id } });
-      const outcome = await runStep(joined, member, {
+      const outcome = await runStep(joinTokenStep, member, {
         isInDatabase: () => isIn,
         offerToken: (member: string) => {
           seen.push(member);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { online, type Silence } from '../../../../src/reconcilers/member/online.ts';
+import { onlineConditionStep, type HeartbeatAge } from '../../../../src/reconcilers/member/online.ts';
 import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
 
 const offline = (): Draft<Member> =>
@@ -14,14 +14,14 @@ const offline = (): Draft<Member> =>
 const onlineBefore = (): Draft<Member> =>
   buildMember('a', { status: { state: 'Online', conditions: [buildCondition('Online')] } });
 const nowMs = Date.parse('2026-01-01T12:00:00Z');
-const heard = (ms: number): Silence => ({ ms, isHeard: true });
-const unheard = (ms: number): Silence => ({ ms, isHeard: false });
+const heard = (ms: number): HeartbeatAge => ({ ms, isHeard: true });
+const unheard = (ms: number): HeartbeatAge => ({ ms, isHeard: false });
 
 describe('reconcilers/member/online', () => {
   const cases: {
     name: string;
     member: Draft<Member>;
-    silence: Silence;
+    silence: HeartbeatAge;
     want: string;
     state: Member['status'];
   }[] = [
@@ -136,7 +136,7 @@ describe('reconcilers/member/online', () => {
         silenceOf: () => silence,
         clusterLevel: () => 2,
       };
-      const outcome = await runStep(online, member, deps);
+      const outcome = await runStep(onlineConditionStep, member, deps);
       const { conditions: _conditions, ...rest } = member.status;
       assert.deepEqual([outcome, rest], [want, state]);
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { allocation } from '../../../../src/reconcilers/network/allocation.ts';
+import { subnetAllocationStep } from '../../../../src/reconcilers/network/allocation.ts';
 import { chooseIpv4Subnet } from '../../../../src/reconcilers/network/choose-subnet.ts';
 import { buildNetwork, runStep } from '../../../support/build-objects.ts';
 
@@ -17,7 +17,7 @@ function allocate(
     listForeignSubnets: () => foreign,
     listHostAddresses: () => hosts,
   };
-  return runStep(allocation, network, deps);
+  return runStep(subnetAllocationStep, network, deps);
 }
 
 describe('reconcilers/network/allocation', () => {

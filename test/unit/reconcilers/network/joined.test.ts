@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { awaitsNode } from '../../../../src/hostagent/network/network-agent.ts';
-import { Claims } from '../../../../src/reconcilers/network/claims.ts';
-import { joined } from '../../../../src/reconcilers/network/joined.ts';
+import { awaitsMeshNodeAllocation } from '../../../../src/hostagent/network/network-agent.ts';
+import { AllocationRegistry } from '../../../../src/reconcilers/network/claims.ts';
+import { tunnelMeshStep } from '../../../../src/reconcilers/network/joined.ts';
 import { peering } from '../../../../src/reconcilers/network/peering.ts';
 import { buildMember, buildNetwork, runStep } from '../../../support/build-objects.ts';
 
@@ -14,15 +14,15 @@ const b = at('b', '10.20.9.4');
 const c = at('c', '10.21.3.7');
 const build = (spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.1/24', name = 'lan') =>
   buildNetwork(name, { uid: 'u', spec: { bridge: { mode: 'vxlan' }, ...spec }, status: { ipv4Address } });
-const join = (network: ReturnType<typeof build>, members: readonly Member[], claims = new Claims()) =>
-  runStep(joined, network, { claims, listMembers: () => members, listInstanceAddresses: () => [] });
+const join = (network: ReturnType<typeof build>, members: readonly Member[], claims = new AllocationRegistry()) =>
+  runStep(tunnelMeshStep, network, { claims, listMembers: () => members, listInstanceAddresses: () => [] });
 const addressesOf = ({ status }: Network) =>
   status?.nodes?.map(({ name, ipv4Address }) => `${name} ${ipv4Address ?? ''}`);
 
 describe('reconcilers/network/joined', () => {
   it('gives members stable addresses from the top of the subnet, avoiding those of ports', async () => {
     const network = build();
-    const claims = new Claims();
+    const claims = new AllocationRegistry();
     claims.add('default/port', [{ scope: 'lan', value: '10.9.0.253' }]);
     await join(network, [c, b], claims);
     assert.deepEqual(addressesOf(network), ['b 10.9.0.254', 'c 10.9.0.252']);
@@ -32,8 +32,8 @@ describe('reconcilers/network/joined', () => {
 
   it('gives no member the address that an instance leased before the bridge was joined', async () => {
     const network = build();
-    await runStep(joined, network, {
-      claims: new Claims(),
+    await runStep(tunnelMeshStep, network, {
+      claims: new AllocationRegistry(),
       listMembers: () => [a, b],
       listInstanceAddresses: () => ['10.9.0.254', '10.9.0.252'],
     });
@@ -49,7 +49,7 @@ describe('reconcilers/network/joined', () => {
   it('gives no two networks the same tunnel ID', async () => {
     const first = build();
     const second = build({}, '10.8.0.1/24', 'wan');
-    const claims = new Claims();
+    const claims = new AllocationRegistry();
     await join(first, [a], claims);
     await join(second, [a], claims);
     const chosen = second.status.tunnelId;
@@ -86,11 +86,11 @@ describe('reconcilers/network/joined', () => {
   ];
   for (const [name, member, network, refusal] of members) {
     it(`${refusal === undefined ? 'joins' : 'holds nobody up by'} a member ${name}`, async () => {
-      assert(awaitsNode(network, 'z'));
+      assert(awaitsMeshNodeAllocation(network, 'z'));
       assert.equal(await join(network, [a, member]), 'settled');
-      assert.equal(awaitsNode(network, 'a'), false);
-      if (refusal === undefined) assert.equal(awaitsNode(network, 'z'), false);
-      else assert.throws(() => awaitsNode(network, 'z'), refusal);
+      assert.equal(awaitsMeshNodeAllocation(network, 'a'), false);
+      if (refusal === undefined) assert.equal(awaitsMeshNodeAllocation(network, 'z'), false);
+      else assert.throws(() => awaitsMeshNodeAllocation(network, 'z'), refusal);
     });
   }
 });

@@ -3,7 +3,7 @@ import type { InstanceDeviceNic } from '../../../../src/api/generated/instance.t
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { Claims, claimsOfNetwork, claimsOfPort } from '../../../../src/reconcilers/network/claims.ts';
+import { AllocationRegistry, claimsOfNetwork, claimsOfPort } from '../../../../src/reconcilers/network/claims.ts';
 import { portAllocation } from '../../../../src/reconcilers/network/port-allocation.ts';
 import { listDesiredPorts } from '../../../../src/reconcilers/network/desired-ports.ts';
 import { buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
@@ -33,7 +33,7 @@ function desired(
 }
 
 function openWorld(network = buildFabric()) {
-  const claims = new Claims();
+  const claims = new AllocationRegistry();
   claims.set('lan', claimsOfNetwork(network));
   const allocate = (port: Draft<NetworkPort>, seen: readonly string[] = []) =>
     runStep(portAllocation, port, {

@@ -4,7 +4,7 @@ import type { NetworkZone } from '../../../../src/api/generated/network-zone.ts'
 import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
 import { buildZoneContent } from '../../../../src/api/network/zone-records.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { published } from '../../../../src/reconcilers/networkzone/published.ts';
+import { zoneSerialStep } from '../../../../src/reconcilers/networkzone/published.ts';
 import { buildNetwork, runStep } from '../../../support/build-objects.ts';
 
 function buildZone(name: string, more: Partial<NetworkZone['spec']> = {}): Draft<NetworkZone> {
@@ -77,7 +77,7 @@ describe('api/network/zone-records', () => {
 describe('reconcilers/networkzone/published', () => {
   const fabric = buildNetwork('lan', { spec: { bridge: { mode: 'vxlan' } } });
   const publish = (zone: Draft<NetworkZone>, digest: string, nowMs: number, networks = [fabric]) =>
-    runStep(published, zone, {
+    runStep(zoneSerialStep, zone, {
       buildContent: () => ({ digest, lines: [] }),
       getNetwork: () => networks[0],
       nowMs: () => nowMs,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { planTransaction, type FoundRow } from '../../../../src/reconcilers/ovn/plan-transaction.ts';
-import { pairs, row } from '../../../../src/reconcilers/ovn/rows.ts';
+import { planTransaction, type ExistingManagedRow } from '../../../../src/reconcilers/ovn/plan-transaction.ts';
+import { buildOvsdbMap, row } from '../../../../src/reconcilers/ovn/rows.ts';
 
 describe('reconcilers/ovn/plan-transaction', () => {
   const port = row('Logical_Switch_Port', 'p', {
     addresses: ['b', 'a', 'a'],
-    options: pairs({ x: 1, y: 'z', no: undefined }),
+    options: buildOvsdbMap({ x: 1, y: 'z', no: undefined }),
   });
   const wanted = [row('Logical_Switch', 's', { name: 'one', ports: [port] })];
   const options = [
@@ -15,13 +15,13 @@ describe('reconcilers/ovn/plan-transaction', () => {
       ['x', '1'],
     ],
   ];
-  const foundPort: FoundRow = {
+  const foundPort: ExistingManagedRow = {
     table: 'Logical_Switch_Port',
     uuid: 'P',
     key: 'p',
     columns: { addresses: ['set', ['a', 'b']], options, up: true },
   };
-  const foundSwitch = (ports: unknown): FoundRow => ({
+  const foundSwitch = (ports: unknown): ExistingManagedRow => ({
     table: 'Logical_Switch',
     uuid: 'S',
     key: 's',

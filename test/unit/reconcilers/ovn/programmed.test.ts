@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkStatus } from '../../../../src/api/generated/network.ts';
 import type { Condition } from '../../../../src/api/meta.ts';
-import { programmed } from '../../../../src/reconcilers/ovn/programmed.ts';
+import { awaitOvnProgrammedStep } from '../../../../src/reconcilers/ovn/programmed.ts';
 import { buildCondition, buildNetwork, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/ovn/programmed', () => {
@@ -25,7 +25,7 @@ describe('reconcilers/ovn/programmed', () => {
     it(name, async () => {
       const network = buildNetwork('net', { spec: { type }, status });
       network.metadata.generation = 2;
-      assert.match(await runStep(programmed, network, { listOnlineMembers: () => ['a'] }), want);
+      assert.match(await runStep(awaitOvnProgrammedStep, network, { listOnlineMembers: () => ['a'] }), want);
     });
   }
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { keyOf } from '../../../../src/api/resource.ts';
 import { hostnameLabel } from '../../../../src/api/label-selector.ts';
-import { orderWaiting } from '../../../../src/reconcilers/placement/waiting-order.ts';
+import { sortPendingInstances } from '../../../../src/reconcilers/placement/waiting-order.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { buildGroup, buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -178,6 +178,6 @@ describe('reconcilers/placement: properties', function () {
         spec: { placement: { priority } },
       }),
     );
-    assert.deepEqual(orderWaiting(waiting.toReversed()).map(keyOf), ['a/high', 'b/only', 'a/low', 'a/late']);
+    assert.deepEqual(sortPendingInstances(waiting.toReversed()).map(keyOf), ['a/high', 'b/only', 'a/low', 'a/late']);
   });
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import { compileForwards } from '../../../../src/api/policy/forwards.ts';
-import { acceptance } from '../../../../src/reconcilers/policy/acceptance.ts';
-import { targets } from '../../../../src/reconcilers/policy/targets.ts';
+import { acceptForwardStep } from '../../../../src/reconcilers/policy/acceptance.ts';
+import { forwardTargetsStep } from '../../../../src/reconcilers/policy/targets.ts';
 import {
   buildCondition,
   buildInstance,
@@ -106,7 +106,7 @@ describe('reconcilers/policy/acceptance', () => {
   for (const [name, spec, want, others = []] of cases) {
     it(name, async () => {
       const draft = forward('shop/m', spec, { targets: [] });
-      const outcome = await runStep(acceptance, draft, {
+      const outcome = await runStep(acceptForwardStep, draft, {
         listNetworks: () => networks,
         getZonePort: () => 8853,
         listWithSameAddress: () => [draft, ...others],
@@ -120,7 +120,7 @@ describe('reconcilers/policy/acceptance', () => {
   it('serves other ports on an address of a member only once they are validated', async () => {
     const countServed = async (listenAddress: string, generation: number) => {
       const draft = forward('shop/m', { ...web, listenAddress });
-      const { reason = 'Accepted' } = await acceptance.run(
+      const { reason = 'Accepted' } = await acceptForwardStep.run(
         draft,
         {
           listNetworks: () => networks,
@@ -175,7 +175,7 @@ describe('reconcilers/policy/targets', () => {
   for (const [name, spec, want] of cases) {
     it(name, async () => {
       const draft = forward('shop/m', spec);
-      const outcome = await runStep(targets, draft, {
+      const outcome = await runStep(forwardTargetsStep, draft, {
         listInstances: () => all,
         listForwardingMembers: () => [],
         addressesOf: (one) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Restriction } from '../../../../src/api/generated/restriction.ts';
 import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
-import { findRescue } from '../../../../src/reconcilers/healing/rescue.ts';
+import { findHealingTarget } from '../../../../src/reconcilers/healing/rescue.ts';
 import { planStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import type { PlacementRequest } from '../../../../src/reconcilers/placement/place.ts';
 import { compliance } from '../../../../src/reconcilers/restriction/compliance.ts';
@@ -57,7 +57,7 @@ describe('reconcilers/restriction: cluster groups', () => {
       status: { ...status, standby: { member: 'b', pool: 'local', copy } },
     });
     assert.equal(
-      findRescue(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace).kind,
+      findHealingTarget(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace).kind,
       'none',
     );
     const { standby } = planStandby(web, {

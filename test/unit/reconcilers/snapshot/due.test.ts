@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { buildScheduled, findDue } from '../../../../src/reconcilers/snapshot/due.ts';
+import { buildScheduledSnapshot, findSnapshotDueTime } from '../../../../src/reconcilers/snapshot/due.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 
 const build = (
@@ -14,7 +14,7 @@ const daily = { schedule: '0 3 * * *' };
 describe('reconcilers/snapshot/due', () => {
   it('is due for a volume whose only fault is that its spec names another member', () => {
     const find = (reason: string) =>
-      findDue(
+      findSnapshotDueTime(
         {
           apiVersion: 'muster.dev/v1alpha1',
           kind: 'StorageVolume',
@@ -66,12 +66,12 @@ describe('reconcilers/snapshot/due', () => {
   ];
   for (const { name, instance, now, want } of cases) {
     it(name, () => {
-      assert.equal(findDue(instance, at(now)), want === undefined ? undefined : at(want));
+      assert.equal(findSnapshotDueTime(instance, at(now)), want === undefined ? undefined : at(want));
     });
   }
 
   it("is named after its minute, and has the instance's expiry", () => {
-    const { metadata, spec } = buildScheduled(build({ ...daily, expiry: '7d' }), at('03:00:00'));
+    const { metadata, spec } = buildScheduledSnapshot(build({ ...daily, expiry: '7d' }), at('03:00:00'));
     assert.deepEqual(
       [metadata.name, metadata.namespace, spec],
       [
@@ -86,9 +86,9 @@ describe('reconcilers/snapshot/due', () => {
     const instance = build({ schedule: '@startup, 0 3 * * *' });
     const started = { ...instance, status: { ...instance.status, startedAt: '2026-12-21T02:58:07Z' } };
     assert.deepEqual(
-      ['02:58:30', '03:00:10', '03:20:00'].map((now) => findDue(started, at(now))),
+      ['02:58:30', '03:00:10', '03:20:00'].map((now) => findSnapshotDueTime(started, at(now))),
       [at('02:58:07'), at('03:00:00'), undefined],
     );
-    assert.equal(buildScheduled(started, at('02:58:07')).metadata.name, 'web.auto-20261221-025807');
+    assert.equal(buildScheduledSnapshot(started, at('02:58:07')).metadata.name, 'web.auto-20261221-025807');
   });
 });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { abandoned } from '../../../../src/reconcilers/snapshot/abandoned.ts';
+import { cleanUpAbandonedImportStep } from '../../../../src/reconcilers/snapshot/abandoned.ts';
 import { expiry } from '../../../../src/reconcilers/snapshot/expiry.ts';
-import { held } from '../../../../src/reconcilers/snapshot/held.ts';
+import { ownerAndFinalizerStep } from '../../../../src/reconcilers/snapshot/held.ts';
 import { placement } from '../../../../src/reconcilers/snapshot/placement.ts';
 import { buildInstance, runStep } from '../../../support/build-objects.ts';
 
@@ -52,7 +52,7 @@ describe('reconcilers/snapshot', () => {
     it(name, async () => {
       const metadata = { creationTimestamp: '1970-01-01T00:00:00Z', ownerReferences: [...ownerReferences] };
       const removed: Snapshot[] = [];
-      const { kind } = await abandoned.run(
+      const { kind } = await cleanUpAbandonedImportStep.run(
         build(metadata, {}, { image, of: { kind: 'Instance', name: of } }),
         {
           ...find({}),
@@ -68,7 +68,7 @@ describe('reconcilers/snapshot', () => {
   it('gets its owner and finalizer before any host takes it', async () => {
     const draft = build();
     for (let pass = 0; pass < 2; pass += 1) {
-      await held.run(draft, { ...find({}), hasMember: () => true }, signal);
+      await ownerAndFinalizerStep.run(draft, { ...find({}), hasMember: () => true }, signal);
     }
     const { finalizers, ownerReferences } = draft.metadata;
     assert.deepEqual([finalizers, ownerReferences], [['muster.dev/snapshot'], [owner]]);
@@ -83,7 +83,7 @@ describe('reconcilers/snapshot', () => {
     it(`is ${kept === 0 ? 'let go' : 'held'} ${name}`, async () => {
       const deletionTimestamp = '2026-01-01T00:00:00Z';
       const draft = build({ deletionTimestamp, finalizers: ['muster.dev/snapshot'] }, status);
-      await held.run(draft, { ...find({}), hasMember: (member) => member === 'a' }, signal);
+      await ownerAndFinalizerStep.run(draft, { ...find({}), hasMember: (member) => member === 'a' }, signal);
       assert.equal(draft.metadata.finalizers?.length, kept);
     });
   }

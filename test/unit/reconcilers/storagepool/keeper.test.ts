@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { keeper } from '../../../../src/reconcilers/storagepool/keeper.ts';
+import { choosePoolKeeperStep } from '../../../../src/reconcilers/storagepool/keeper.ts';
 import { buildCondition, buildPool, runStep } from '../../../support/build-objects.ts';
 
 const deps = { listOnlineMembers: () => ['a', 'b'] };
@@ -19,7 +19,7 @@ describe('reconcilers/storagepool/keeper', () => {
   for (const [name, status, want] of cases) {
     it(name, async () => {
       const pool = buildPool('common', { spec: { driver: 'ceph' }, status: { ...status } });
-      await runStep(keeper, pool, deps);
+      await runStep(choosePoolKeeperStep, pool, deps);
       assert.equal([pool.status.keeper, pool.status.made].join(), want);
     });
   }
@@ -35,7 +35,7 @@ describe('reconcilers/storagepool/keeper', () => {
       spec: { driver: 'ceph' },
       status,
     });
-    await runStep(keeper, pool, deps);
+    await runStep(choosePoolKeeperStep, pool, deps);
     assert.deepEqual([pool.status.keeper, pool.status.members], ['b', createdOn('b')]);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isTrue } from '../../../../src/api/conditions.ts';
-import { following } from '../../../../src/reconcilers/storagevolume/following.ts';
+import { followMovedInstanceStep } from '../../../../src/reconcilers/storagevolume/following.ts';
 import { buildCondition, buildInstance, buildVolume, runStep } from '../../../support/build-objects.ts';
 
 const announced = { move: { instance: 'web', to: 'b' } };
@@ -22,7 +22,7 @@ describe('reconcilers/storagevolume/following', () => {
         status: { move: phase && { to: 'b', reason: 'Requested', phase, volumes } },
       });
       const draft = buildVolume('data', { ...before, conditions: [buildCondition('Ready')] });
-      await runStep(following, draft, {
+      await runStep(followMovedInstanceStep, draft, {
         listInstances: () => (isUsed ? [web] : []),
         getInstance: () => web,
         nowMs: () => 0,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { isLost, lost } from '../../../../src/reconcilers/storagevolume/lost.ts';
-import { held, placement } from '../../../../src/reconcilers/storagevolume/placement.ts';
+import { isOnRemovedMember, reportLostVolumeStep } from '../../../../src/reconcilers/storagevolume/lost.ts';
+import { volumeFinalizerStep, placement } from '../../../../src/reconcilers/storagevolume/placement.ts';
 import { buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
 const build = (
@@ -169,9 +169,9 @@ describe('reconcilers/storagevolume/placement', () => {
       [undefined, false],
     ] as const) {
       const volume = build({}, { member });
-      await runStep(held, volume, depsWith());
+      await runStep(volumeFinalizerStep, volume, depsWith());
       volume.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
-      await runStep(held, volume, depsWith());
+      await runStep(volumeFinalizerStep, volume, depsWith());
       assert.equal(volume.metadata.finalizers?.length, isKept ? 1 : 0);
     }
   });
@@ -180,14 +180,14 @@ describe('reconcilers/storagevolume/placement', () => {
 describe('reconcilers/storagevolume/lost', () => {
   it('reports a local volume of a removed member, and keeps that member', async () => {
     const volume = build({}, { member: 'z' });
-    assert.match(await runStep(lost, volume, depsWith()), /MemberNotFound.*--replace z=MEMBER/);
+    assert.match(await runStep(reportLostVolumeStep, volume, depsWith()), /MemberNotFound.*--replace z=MEMBER/);
     assert.equal(volume.status.member, 'z');
   });
 
   it('does not report one that is unplaced, on a member, or in a shared pool', () => {
     const deps = depsWith();
-    assert.equal(isLost(build(), deps), false);
-    assert.equal(isLost(build({}, { member: 'a' }), deps), false);
-    assert.equal(isLost(build({}, { member: 'z' }), { ...deps, sharedPool: deps.pool }), false);
+    assert.equal(isOnRemovedMember(build(), deps), false);
+    assert.equal(isOnRemovedMember(build({}, { member: 'a' }), deps), false);
+    assert.equal(isOnRemovedMember(build({}, { member: 'z' }), { ...deps, sharedPool: deps.pool }), false);
   });
 });

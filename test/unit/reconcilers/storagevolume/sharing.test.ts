@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { sharing } from '../../../../src/reconcilers/storagevolume/sharing.ts';
+import { assignSharedVolumeStep } from '../../../../src/reconcilers/storagevolume/sharing.ts';
 import {
   buildCondition,
   buildInstance,
@@ -29,7 +29,7 @@ describe('reconcilers/storagevolume/sharing', () => {
   for (const [name, status, users, want] of cases) {
     it(name, async () => {
       const volume = buildVolume('data', status);
-      await runStep(sharing, volume, {
+      await runStep(assignSharedVolumeStep, volume, {
         sharedPool: buildPool('common', { status: { keeper: 'k' } }),
         getMember: (member) => (member === 'gone' ? undefined : buildMember(member)),
         listInstances: () => users.map((member) => buildInstance(member, { status: { member } })),
@@ -43,7 +43,7 @@ describe('reconcilers/storagevolume/sharing', () => {
     const conditions = [buildCondition('Ready', { status: 'False', reason: 'InUse' })];
     const volume = buildVolume('data', { conditions });
     const move = { to: 'b', reason: 'Requested', phase: 'Starting', live: true } as const;
-    await runStep(sharing, volume, {
+    await runStep(assignSharedVolumeStep, volume, {
       sharedPool: buildPool('common'),
       getMember: (member) => buildMember(member),
       listInstances: () => [

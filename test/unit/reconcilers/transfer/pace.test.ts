@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findPauseMs } from '../../../../src/reconcilers/transfer/pace.ts';
+import { findRecheckDelayMs } from '../../../../src/reconcilers/transfer/pace.ts';
 
 describe('reconcilers/transfer/pace', () => {
   const passAt = '2027-01-01T00:00:00Z';
@@ -12,6 +12,6 @@ describe('reconcilers/transfer/pace', () => {
     ['looks soon before anything travels', { phase: 'Preparing' }, 7_200, 500],
   ] as const;
   for (const [what, status, seconds, want] of cases) {
-    it(what, () => assert.equal(findPauseMs(status, Date.parse(passAt) + seconds * 1_000), want));
+    it(what, () => assert.equal(findRecheckDelayMs(status, Date.parse(passAt) + seconds * 1_000), want));
   }
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { carryMarks } from '../../../../src/api/carry-marks.ts';
+import { copyLabelsAndAnnotations } from '../../../../src/api/copy-labels-and-annotations.ts';
 import type { Instance, InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { TransferSpec } from '../../../../src/api/generated/transfer.ts';
@@ -8,16 +8,16 @@ import {
   deriveVolumeCopySpec,
 } from '../../../../src/reconcilers/transfer/derive-copy-spec.ts';
 import {
-  isAtRest,
-  evaluateExisting,
-  evaluateOriginal,
+  isReportedStopped,
+  findOverwriteBlocker,
+  findSourceTransferBlocker,
   listIncludedVolumes,
-  type Disk,
+  type InstanceOrVolume,
 } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import {
   createCopyNames,
   digestOf,
-  listHistory,
+  listTransferableSnapshots,
   renameSnapshot,
 } from '../../../../src/reconcilers/transfer/name-snapshots.ts';
 import {
@@ -57,11 +57,11 @@ describe('reconcilers/transfer', () => {
       'a.muster.dev/b': '',
       'kubectl.kubernetes.io/c': '',
     };
-    assert.deepEqual(carryMarks({ labels: marks, annotations: marks }), {
+    assert.deepEqual(copyLabelsAndAnnotations({ labels: marks, annotations: marks }), {
       labels: { app: 'x' },
       annotations: { app: 'x' },
     });
-    assert.deepEqual(carryMarks({}), { labels: {}, annotations: {} });
+    assert.deepEqual(copyLabelsAndAnnotations({}), { labels: {}, annotations: {} });
   });
 
   const history = {
@@ -130,7 +130,7 @@ describe('reconcilers/transfer', () => {
   });
 
   const owner = { apiVersion: 'v', kind: 'InstanceSet', name: 'set', uid: 'u' };
-  const originals: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
+  const originals: readonly (readonly [TransferSpec['mode'], InstanceOrVolume, RegExp])[] = [
     ['Copy', web({ ownerReferences: [owner] }), /^$/],
     ['Copy', web({ deletionTimestamp: 'now' }), /being deleted/],
     ['Copy', web({ spec: { hold: 'h' } }), /held by another/],
@@ -145,11 +145,11 @@ describe('reconcilers/transfer', () => {
   ];
   for (const [mode, original, want] of originals) {
     it(`evaluates the original ${original.metadata.name} of a ${mode ?? ''}: ${want.source}`, () => {
-      assert.match(evaluateOriginal({ of, mode }, original, origin) ?? '', want);
+      assert.match(findSourceTransferBlocker({ of, mode }, original, origin) ?? '', want);
     });
   }
 
-  const existing: readonly (readonly [TransferSpec['mode'], Disk, RegExp])[] = [
+  const existing: readonly (readonly [TransferSpec['mode'], InstanceOrVolume, RegExp])[] = [
     [undefined, web(), /already/],
     ['Move', web(), /already/],
     [undefined, web({ deletionTimestamp: 'now' }), /being deleted on the target; try again/],
@@ -164,7 +164,7 @@ describe('reconcilers/transfer', () => {
   ];
   for (const [mode, copy, want] of existing) {
     it(`evaluates what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
-      assert.match(evaluateExisting({ of, mode }, web(), copy) ?? '', want);
+      assert.match(findOverwriteBlocker({ of, mode }, web(), copy) ?? '', want);
     });
   }
 
@@ -183,7 +183,7 @@ describe('reconcilers/transfer', () => {
   ];
   for (const [name, differences, want] of rests)
     it(`decides whether an instance is stopped that is ${name}`, () =>
-      assert.equal(isAtRest(web(differences)), want));
+      assert.equal(isReportedStopped(web(differences)), want));
 
   it("lists only the users' snapshots", () => {
     const build = (name: string, { spec, status, ...metadata }: Differences<Snapshot> = {}): Snapshot => ({
@@ -203,7 +203,7 @@ describe('reconcilers/transfer', () => {
       build('of-a-volume', { spec: { of: { ...of, kind: 'StorageVolume' } } }),
     ];
     assert.deepEqual(
-      listHistory(all, of, 1).map(({ metadata }) => metadata.name),
+      listTransferableSnapshots(all, of, 1).map(({ metadata }) => metadata.name),
       ['kept', 'coming'],
     );
   });

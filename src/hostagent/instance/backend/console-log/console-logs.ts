@@ -6,7 +6,7 @@ import type { Clock } from '../../../../base/clock.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
 import { systemCodeOf } from '../../../../base/system-code-of.ts';
 import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
-import { formatMarks, type Mark, maxMarks, parseMarks, thinMarks } from './marks.ts';
+import { formatMarks, type LogTimeMark, maxMarks, parseMarks, downsampleTimeMarks } from './marks.ts';
 import type { Excerpt } from './select-lines.ts';
 
 export const markIntervalMs = 250;
@@ -19,7 +19,7 @@ const maxReadBytes = 16 * mebibyte;
 
 /** The timestamps of a log since it was last truncated. A truncation replaces this object. */
 interface Generation {
-  marks: Mark[];
+  marks: LogTimeMark[];
 }
 
 export interface LogPosition {
@@ -122,7 +122,7 @@ async function markEnd(log: FileHandle, path: string, cached: Generation | undef
   const generation = isIntact ? known : { marks: [] };
   const mark = { sizeBytes: size, atMs: Math.ceil(mtimeMs), checksum: await checksumAt(log, size) };
   const isFull = generation.marks.length >= maxMarks;
-  if (isFull) generation.marks = thinMarks(generation.marks);
+  if (isFull) generation.marks = downsampleTimeMarks(generation.marks);
   if (size > 0) generation.marks.push(mark);
   const written =
     isIntact && !isFull
@@ -133,7 +133,7 @@ async function markEnd(log: FileHandle, path: string, cached: Generation | undef
   return generation;
 }
 
-async function isStillValid(log: FileHandle, sizeBytes: number, mark: Mark): Promise<boolean> {
+async function isStillValid(log: FileHandle, sizeBytes: number, mark: LogTimeMark): Promise<boolean> {
   return mark.sizeBytes <= sizeBytes && (await checksumAt(log, mark.sizeBytes)) === mark.checksum;
 }
 

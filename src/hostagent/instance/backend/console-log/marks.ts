@@ -1,5 +1,5 @@
 /** States that the first `sizeBytes` of a console log were written by `atMs`. */
-export interface Mark {
+export interface LogTimeMark {
   readonly sizeBytes: number;
   readonly atMs: number;
   /** The checksum of the bytes just before `sizeBytes`. It reveals a log that was truncated and has grown again. */
@@ -8,13 +8,13 @@ export interface Mark {
 
 export const maxMarks = 4096;
 
-export function formatMarks(marks: readonly Mark[]): string {
+export function formatMarks(marks: readonly LogTimeMark[]): string {
   return marks.map(({ sizeBytes, atMs, checksum }) => `${sizeBytes} ${atMs} ${checksum};\n`).join('');
 }
 
 /** Skips damaged records, as after a crash. Their lines get the time of the next mark. */
-export function parseMarks(text: string): Mark[] {
-  const marks: Mark[] = [];
+export function parseMarks(text: string): LogTimeMark[] {
+  const marks: LogTimeMark[] = [];
   for (const [, size, at, checksum] of text.matchAll(/^(\d{1,15}) (\d{1,13}) (\d{1,10});$/gm)) {
     if (Number(size) > (marks.at(-1)?.sizeBytes ?? 0))
       marks.push({ sizeBytes: Number(size), atMs: Number(at), checksum: Number(checksum) });
@@ -23,7 +23,7 @@ export function parseMarks(text: string): Mark[] {
 }
 
 /** Drops a quarter of the marks: those closest in time to their successors, and never two neighbors. */
-export function thinMarks(marks: readonly Mark[]): Mark[] {
+export function downsampleTimeMarks(marks: readonly LogTimeMark[]): LogTimeMark[] {
   const candidates = marks.flatMap((mark, index) => {
     const next = marks[index + 1];
     return index % 2 === 0 && next !== undefined ? [{ mark, gapMs: next.atMs - mark.atMs }] : [];

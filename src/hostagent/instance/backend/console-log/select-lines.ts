@@ -1,11 +1,11 @@
 import type { LogOptions } from '../../driver.ts';
-import type { Mark } from './marks.ts';
+import type { LogTimeMark } from './marks.ts';
 
 /** The tail of a console log, from `offset` up to the last mark. A mark records the log's size at a point in time. */
 export interface Excerpt {
   readonly offset: number;
   readonly bytes: Buffer;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly LogTimeMark[];
 }
 
 /** Consecutive log lines that have the same timestamp. */

@@ -2,17 +2,17 @@
  * Holds the files that the member provides to an application container. /dev is recreated at each boot and is
  * not on its disk.
  */
-export const providedDirectory = '/dev/.muster';
+export const injectedFilesDirectory = '/dev/.muster';
 
 /**
  * Runs inside the container: with `start` and its NICs, with `plug` and a hot-plugged NIC, and on each event of
  * a NIC's DHCP client. That client keeps running, so leases are renewed without musterd. The first NIC that
  * receives a router or name servers provides the default route or the resolver.
  */
-export const networkScript = `#!${providedDirectory}/busybox sh
+export const networkScript = `#!${injectedFilesDirectory}/busybox sh
 # shellcheck disable=SC2154,SC2187 # BusyBox's DHCP client sets the variables
-b=${providedDirectory}/busybox
-own_servers=$($b cat ${providedDirectory}/orders/servers)
+b=${injectedFilesDirectory}/busybox
+own_servers=$($b cat ${injectedFilesDirectory}/orders/servers)
 
 # In an image the file may be a link to anywhere.
 put() { $b cat >"/etc/.$1.new" && $b mv -f "/etc/.$1.new" "/etc/$1"; }
@@ -24,29 +24,29 @@ put_hosts() {
     while read -r address name; do
       [ "$address" != gateway ] || address=\${router%% *}
       [ -z "$address" ] || printf '%s\\t%s\\n' "$address" "$name"
-    done <${providedDirectory}/orders/hosts
+    done <${injectedFilesDirectory}/orders/hosts
   } | put hosts
 }
 
 put_resolver() {
   {
-    domains=$($b cat ${providedDirectory}/orders/domains)
+    domains=$($b cat ${injectedFilesDirectory}/orders/domains)
     [ -z "$1$domains" ] || echo "search $1\${1:+\${domains:+ }}$domains"
     for server in \${own_servers:-$dns}; do echo "nameserver $server"; done
   } | put resolv.conf
 }
 
 is_first() {
-  $b ip link show dev "$($b cat "${providedDirectory}/$1")" >/dev/null || echo "$interface" >"${providedDirectory}/$1"
-  [ "$($b cat "${providedDirectory}/$1")" = "$interface" ]
+  $b ip link show dev "$($b cat "${injectedFilesDirectory}/$1")" >/dev/null || echo "$interface" >"${injectedFilesDirectory}/$1"
+  [ "$($b cat "${injectedFilesDirectory}/$1")" = "$interface" ]
 }
 
 set_up() {
   # A routed card has been given its address.
   [ -z "$($b ip -4 -o addr show dev "$1")" ] || return 0
   # That of an earlier card with this name.
-  [ ! -e "${providedDirectory}/dhcp-$1" ] || kill -9 "$($b cat "${providedDirectory}/dhcp-$1")"
-  $b udhcpc -i "$1" -s "$0" -p "${providedDirectory}/dhcp-$1" -b -t 5 -T 1 -A 5 -O search -O mtu </dev/null >/dev/null 2>&1
+  [ ! -e "${injectedFilesDirectory}/dhcp-$1" ] || kill -9 "$($b cat "${injectedFilesDirectory}/dhcp-$1")"
+  $b udhcpc -i "$1" -s "$0" -p "${injectedFilesDirectory}/dhcp-$1" -b -t 5 -T 1 -A 5 -O search -O mtu </dev/null >/dev/null 2>&1
   [ -n "$($b ip -4 -o addr show dev "$1")" ] || echo "muster: $1 has no address from DHCP yet"
 }
 
@@ -58,7 +58,7 @@ start)
   $b hostname | put hostname
   put_hosts
   [ -z "$own_servers" ] || put_resolver
-  [ -e ${providedDirectory}/orders/own-port-start ] || echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
+  [ -e ${injectedFilesDirectory}/orders/own-port-start ] || echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
   for card; do set_up "$card"; done
   ;;
 plug)

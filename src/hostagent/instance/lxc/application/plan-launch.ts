@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { InstanceApplication } from '../../../../api/generated/instance.ts';
 import type { Application } from '../../../../api/instance/application.ts';
 import { listDroppedCapabilities } from '../../../../api/instance/capabilities.ts';
-import { briefLine } from '../../../../base/plain-line.ts';
+import { sanitizeAndTruncateLine } from '../../../../base/sanitize-line.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 
@@ -75,7 +75,7 @@ function readSignal(text: string): number {
   const number = end === undefined ? (signals.get(`SIG${name}`) ?? Number(name)) : base + Number(offset);
   if (Number.isInteger(number) && number >= 1 && number <= realTime.last) return number;
   throw refuse(
-    `"${briefLine(text, 32)}" is not a signal; set spec.application.stopSignal to a name such as SIGTERM`,
+    `"${sanitizeAndTruncateLine(text, 32)}" is not a signal; set spec.application.stopSignal to a name such as SIGTERM`,
   );
 }
 
@@ -84,7 +84,7 @@ function refuse(problem: string): HostError {
 }
 
 /** Returns the input of `native/muster-launch/muster-launch.c`. */
-export function formatOrders(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
+export function formatLauncherInput(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
   const orders = [
     `u${launch.user}`,
     ...(launch.group === undefined ? [] : [`g${launch.group}`]),

@@ -11,8 +11,8 @@ import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { providedDirectory, networkScript } from './network-script.ts';
-import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
+import { injectedFilesDirectory, networkScript } from './network-script.ts';
+import { formatLauncherInput, planLaunch, type Launch } from './plan-launch.ts';
 
 const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
 
@@ -65,7 +65,7 @@ export async function prepareLaunch(
   await rm(orders, { recursive: true, force: true });
   await mkdir(orders);
   const files = {
-    launch: formatOrders(launch, nics, volumes),
+    launch: formatLauncherInput(launch, nics, volumes),
     network: networkScript,
     ...formatNameFiles(application),
     // As in Docker, any user may listen on any port, unless the instance sets this sysctl itself.
@@ -84,7 +84,7 @@ export async function prepareLaunch(
     kind: 'directory',
     base: dirname(path),
     source: basename(path),
-    target: join(providedDirectory, name),
+    target: join(injectedFilesDirectory, name),
     isReadOnly: true,
     isShifted: false,
   });

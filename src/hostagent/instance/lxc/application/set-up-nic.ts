@@ -1,8 +1,8 @@
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import type { SessionRunner } from '../../../exec/session.ts';
-import { describeSession } from '../describe-session.ts';
-import { providedDirectory } from './network-script.ts';
+import { buildExecCommand } from '../build-exec-command.ts';
+import { injectedFilesDirectory } from './network-script.ts';
 
 interface NicDeps {
   readonly clock: Clock;
@@ -24,11 +24,11 @@ export async function setUpNic(
   signal: AbortSignal,
 ): Promise<void> {
   using deadline = createDeadline(clock, longestMs, `setting up ${nic} in ${name}`, signal);
-  const words = [`${providedDirectory}/orders/network`, 'plug', nic];
+  const words = [`${injectedFilesDirectory}/orders/network`, 'plug', nic];
   const program = { words, environment: {}, directory: '/', user: 0, group: 0 };
   try {
     const session = await sessions.open(
-      describeSession(directory, { name, environment: {} }, program),
+      buildExecCommand(directory, { name, environment: {} }, program),
       deadline.signal,
     );
     session.stdin.end();

@@ -1,12 +1,12 @@
 import { pinCpus, readPinnedCpus } from '../../../cgroup/cgroup-files.ts';
 import type { InstanceLimits, RuntimeSpec } from '../../driver.ts';
 import type { InstanceHost } from '../../instance-host.ts';
-import type { LxcStates } from '../lxc-states.ts';
+import type { LxcStateCache } from '../lxc-state-cache.ts';
 import { parseCpuList, planCpus, type CpuClaim } from './plan-cpus.ts';
 
 export interface CpuBalancerDeps {
   readonly host: InstanceHost;
-  readonly states: Pick<LxcStates, 'list' | 'subscribe'>;
+  readonly states: Pick<LxcStateCache, 'list' | 'subscribe'>;
   readonly listCgroups: (name: string) => Promise<readonly string[]>;
 }
 

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../../base/clock.ts';
 import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
-import type { LxcStates } from '../lxc-states.ts';
-import { readGuestRun, socketDirectory } from './guest-files.ts';
+import type { LxcStateCache } from '../lxc-state-cache.ts';
+import { readGuestSocketState, socketDirectory } from './guest-files.ts';
 import { serveGuest } from './serve-guest.ts';
 
 export interface GuestSocketsDeps {
   readonly clock: Clock;
   readonly directory: string;
-  readonly states: LxcStates;
+  readonly states: LxcStateCache;
 }
 
 /** Keeps a listener for each running container that was started with the guest socket. */
@@ -49,7 +49,7 @@ export class GuestSockets {
       this.#open.delete(name);
       if (!isWanted) return;
       const directory = join(this.#deps.directory, name);
-      const { owner, seed } = await readGuestRun(directory);
+      const { owner, seed } = await readGuestSocketState(directory);
       const close = await serveGuest({
         clock,
         owner,

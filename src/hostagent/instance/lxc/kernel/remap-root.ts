@@ -6,10 +6,10 @@ import { replaceFile } from '../../../../base/replace-file.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { IdMap } from '../../../id-map.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { complaintsFile } from '../lxc-tools.ts';
+import { hotplugStderrFile } from '../lxc-tools.ts';
 import { plugProgram } from '../plug-devices.ts';
 import { findRootId, listIdRanges } from './container-ids.ts';
-import { pathBeside } from './path-beside.ts';
+import { pathBesideContainerDir } from './path-beside-container-dir.ts';
 
 /** The path that liblxc boots from, and the hook that mounts the root file system there during the boot. */
 export interface RemappedRoot {
@@ -46,7 +46,7 @@ export async function prepareRemappedRoot(
   const hook = join(directory, 'remap-root');
   const lines = [
     '#!/bin/sh',
-    `exec 2>>${quoteForShell(join(directory, complaintsFile))}`,
+    `exec 2>>${quoteForShell(join(directory, hotplugStderrFile))}`,
     `[ "$3" = pre-start ] || exec ${format('unremap', path)}`,
     `exec ${format('remap', path, rootfs, formatMap('uid'), formatMap('gid'))}`,
   ];
@@ -61,6 +61,6 @@ export async function removeRemappedRoot(directory: string): Promise<void> {
 }
 
 function placesOf(directory: string): { readonly parent: string; readonly path: string } {
-  const parent = `${pathBeside(directory)}.ids`;
+  const parent = `${pathBesideContainerDir(directory)}.ids`;
   return { parent, path: join(parent, 'root') };
 }

@@ -53,7 +53,7 @@ export function describeAddressLimit(addressBits: number | undefined): readonly 
 }
 
 /** The firmware puts PCI devices at high addresses, and the guest crashes if the new host cannot map them. */
-export function findTooFewBits(booted: AddressWidth, hostBits: number): string | undefined {
+export function findAddressWidthProblem(booted: AddressWidth, hostBits: number): string | undefined {
   const needed = booted.addressBits ?? booted.hostAddressBits ?? 0;
   return needed > hostBits
     ? `the CPU of this member has ${hostBits} physical address bits, and the VM booted with ${needed}`

@@ -29,7 +29,7 @@ const numberNames = ['family', 'model', 'stepping', 'min-level', 'min-xlevel'];
 const maxFlags = 1_000;
 
 /** Returns the value of `-cpu`. */
-export function describeCpu(choice: CpuChoice): string {
+export function formatCpuArgument(choice: CpuChoice): string {
   const limit = choice.accelerator === 'kvm' ? describeAddressLimit(choice.addressBits) : [];
   return [describeModel(choice), ...limit].join(',');
 }
@@ -55,7 +55,7 @@ function reduceTo(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
 }
 
 /** Returns the features of the `booted` CPU that `own` lacks, or the vendor if that differs. */
-export function listLacking(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
+export function listMissingCpuFeatures(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
   return booted.vendor === own.vendor
     ? booted.flags.filter((flag) => !own.flags.includes(flag))
     : [booted.vendor];

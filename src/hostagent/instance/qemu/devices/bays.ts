@@ -1,25 +1,25 @@
 import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../../device/driver.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { assignSlots, type Slots } from '../machine-shape.ts';
+import { assignSlots, type NicPciSlots } from '../machine-shape.ts';
 
 /** The positions of host devices in a VM: a SCSI target or a PCI port. */
-export type Bays = Readonly<Record<'cards' | 'drives', Slots>>;
+export type DeviceSlots = Readonly<Record<'cards' | 'drives', NicPciSlots>>;
 
 // The firmware scans 32 SCSI targets, and each PCI port makes every boot longer.
-export const bayCounts = { drives: 32, cards: 8 } as const;
+export const deviceSlotCounts = { drives: 32, cards: 8 } as const;
 
 /** All USB devices share this controller, which stays until the VM stops. */
 export const usbController = 'usb';
 
-export function assignBays(
-  before: Bays | undefined,
+export function assignDeviceSlots(
+  before: DeviceSlots | undefined,
   devices: readonly DeviceSpec[],
   machine?: RuntimeSpec['machine'],
-): Bays {
+): DeviceSlots {
   const nodes = devices.filter((device) => device.type === 'node');
   const attached = devices.filter((device) => device.type === 'drive');
-  const sataCount = countSataBays(machine);
+  const sataCount = countSataSlots(machine);
   const cds = attached.filter(({ medium }) => sataCount > 0 && medium === 'iso');
   const drives = [
     ...attached.filter((device) => !cds.includes(device)),
@@ -34,18 +34,18 @@ export function assignBays(
   return {
     drives: [
       ...assignSlots(before?.drives.slice(0, sataCount) ?? [], cds, sataCount, 'a CD'),
-      ...assignSlots(before?.drives.slice(sataCount) ?? [], drives, bayCounts.drives - sataCount, 'a disk'),
+      ...assignSlots(before?.drives.slice(sataCount) ?? [], drives, deviceSlotCounts.drives - sataCount, 'a disk'),
     ],
-    cards: assignSlots(before?.cards ?? [], cards, bayCounts.cards, 'a shared directory or a PCI device'),
+    cards: assignSlots(before?.cards ?? [], cards, deviceSlotCounts.cards, 'a shared directory or a PCI device'),
   };
 }
 
 /** In a Windows VM, the first bays of `drives` are its SATA CD drives. */
-export function countSataBays(machine: RuntimeSpec['machine']): number {
+export function countSataSlots(machine: RuntimeSpec['machine']): number {
   return machine?.isWindows === true ? maxSataDrives : 0;
 }
 
-export function portOf({ cards }: Bays, id: string): string {
+export function portOf({ cards }: DeviceSlots, id: string): string {
   return `card${cards.indexOf(id)}`;
 }
 

@@ -2,14 +2,14 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DeviceSpec } from '../../../device/driver.ts';
 import { readText } from '../../../exec/read-text.ts';
-import type { RunHelper } from '../../driver.ts';
+import type { DeviceHelperProcess } from '../../driver.ts';
 
 /** Finds the processes that serve a VM's devices, each by the lock that it holds. See `native/muster-vm/helper.c`. */
 export async function listHelpers(
   home: string,
   devices: readonly DeviceSpec[],
-): Promise<readonly RunHelper[]> {
-  const helpers: RunHelper[] = [];
+): Promise<readonly DeviceHelperProcess[]> {
+  const helpers: DeviceHelperProcess[] = [];
   for (const device of devices) {
     const isShared = device.type === 'directory' && device.isCutOff !== true;
     if (!isShared && device.type !== 'proxy') continue;

@@ -1,29 +1,29 @@
 import { basename } from 'node:path';
-import type { DeviceSpec, NicSpec, NodeSpec, TpmSpec } from '../../../device/driver.ts';
+import type { DeviceSpec, NicSpec, DeviceNodeSpec, TpmSpec } from '../../../device/driver.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { createRecordStore } from '../../../record-store.ts';
-import type { Slots } from '../machine-shape.ts';
+import type { NicPciSlots } from '../machine-shape.ts';
 import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { assignBays, portOf, usbController, type Bays } from './bays.ts';
+import { assignDeviceSlots, portOf, usbController, type DeviceSlots } from './bays.ts';
 import { plugDrive, plugVolume, unplugDrive } from './plug-drive.ts';
 import { plugDirectory, unplugDirectory } from './plug-directory.ts';
-import { endHelper, isPlugged, removeDevice, startHelper, toQemuId, type Plugging } from './plugging.ts';
+import { stopDeviceHelper, isPlugged, removeDevice, startDeviceHelper, toQemuId, type HotplugContext } from './plugging.ts';
 
 /** A host resource that is attached to a VM. It is plugged in the same way before the boot and while the VM runs. */
 type MemberDevice = Exclude<DeviceSpec, NicSpec | TpmSpec>;
 
-export function isOfMember(device: DeviceSpec): device is MemberDevice {
+export function isHostDevice(device: DeviceSpec): device is MemberDevice {
   return device.type !== 'nic' && device.type !== 'tpm';
 }
 
 /** Plugs the host devices into a QEMU that has not run its guest yet. */
-export async function plugAtStart(
+export async function plugHostDevicesAtStart(
   tools: MachineTools,
   start: MachineStart,
   signal: AbortSignal,
 ): Promise<void> {
-  const devices = start.spec.devices.filter(isOfMember);
+  const devices = start.spec.devices.filter(isHostDevice);
   if (devices.length === 0) return;
   const plugging = await prepare(tools, start);
   for (const device of devices) await plug(plugging, device, signal);
@@ -32,26 +32,26 @@ export async function plugAtStart(
 }
 
 /** Plugs the drives into a QEMU that waits for incoming memory, in the bays that they had on the source. */
-export async function plugDrivesAt(
+export async function plugDrivesAtSavedSlots(
   tools: MachineTools,
   start: MachineStart,
-  drives: Slots | undefined,
+  drives: NicPciSlots | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   if (drives === undefined) return;
-  await createRecordStore<Bays>(tools.home).put('bays', { drives, cards: [] });
+  await createRecordStore<DeviceSlots>(tools.home).put('bays', { drives, cards: [] });
   const plugging = await prepare(tools, start);
   for (const device of start.spec.devices) if (device.type === 'drive') await plug(plugging, device, signal);
 }
 
 /** Returns undefined if no volume is attached as a drive. */
-export async function readDriveBays(tools: MachineTools, { spec }: MachineStart): Promise<Slots | undefined> {
+export async function readDriveSlots(tools: MachineTools, { spec }: MachineStart): Promise<NicPciSlots | undefined> {
   if (spec.devices.every(({ type }) => type !== 'drive')) return undefined;
-  return (await createRecordStore<Bays>(tools.home).get('bays'))?.drives;
+  return (await createRecordStore<DeviceSlots>(tools.home).get('bays'))?.drives;
 }
 
 /** Plugs a host device into the VM. The recorded `start` must already include the device. */
-export async function plugMemberDevice(
+export async function plugHostDevice(
   tools: MachineTools,
   start: MachineStart,
   device: MemberDevice,
@@ -60,20 +60,20 @@ export async function plugMemberDevice(
   await plug(await prepare(tools, start), device, signal);
 }
 
-export function unplugMemberDevice(
+export function unplugHostDevice(
   tools: MachineTools,
   device: MemberDevice,
   signal: AbortSignal,
 ): Promise<void> {
-  if (device.type === 'proxy') return endHelper(tools, device.id, signal);
+  if (device.type === 'proxy') return stopDeviceHelper(tools, device.id, signal);
   if (device.type === 'directory') return unplugDirectory(tools, device, signal);
   return unplugDrive(tools, toQemuId(device.id), signal);
 }
 
-async function prepare(tools: MachineTools, start: MachineStart): Promise<Plugging> {
-  const records = createRecordStore<Bays>(tools.home);
+async function prepare(tools: MachineTools, start: MachineStart): Promise<HotplugContext> {
+  const records = createRecordStore<DeviceSlots>(tools.home);
   // An unreadable record only loses the order of the devices, and does not fail the start.
-  const bays = assignBays(
+  const bays = assignDeviceSlots(
     await records.get('bays').catch(() => undefined),
     start.spec.devices,
     start.spec.machine,
@@ -82,7 +82,7 @@ async function prepare(tools: MachineTools, start: MachineStart): Promise<Pluggi
   return { ...tools, start, bays };
 }
 
-function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promise<unknown> {
+function plug(tools: HotplugContext, device: MemberDevice, signal: AbortSignal): Promise<unknown> {
   const { id } = device;
   switch (device.type) {
     case 'drive':
@@ -103,13 +103,13 @@ function plug(tools: Plugging, device: MemberDevice, signal: AbortSignal): Promi
         signal,
       );
     case 'proxy':
-      return startHelper(tools, id, [`--rules=${device.natRules ?? ''}`], signal);
+      return startDeviceHelper(tools, id, [`--rules=${device.natRules ?? ''}`], signal);
     case 'tmpfs':
       throw new HostError('NotSupported', 'attaching a tmpfs to a virtual machine');
   }
 }
 
-async function plugUsb(tools: Plugging, node: NodeSpec, signal: AbortSignal): Promise<void> {
+async function plugUsb(tools: HotplugContext, node: DeviceNodeSpec, signal: AbortSignal): Promise<void> {
   const { bays, monitor } = tools;
   const id = toQemuId(node.id);
   if (!(await isPlugged(tools, usbController, signal))) {

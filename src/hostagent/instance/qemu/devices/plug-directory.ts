@@ -5,13 +5,13 @@ import type { DirectorySpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { readText } from '../../../exec/read-text.ts';
-import { findLedger } from '../../../host-paths.ts';
-import { has, ignoreRefusal } from '../change-machine.ts';
-import { tagOf } from '../guest/guest-mounts.ts';
+import { findHostPathLedger } from '../../../host-paths.ts';
+import { hasQomChild, ignoreAlreadyRemoved } from '../change-machine.ts';
+import { virtiofsTagOf } from '../guest/guest-mounts.ts';
 import { findJail } from '../find-jail.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { portOf } from './bays.ts';
-import { awaitRelease, endHelper, isPlugged, removeDevice, startHelper, type Plugging } from './plugging.ts';
+import { awaitDeviceRelease, stopDeviceHelper, isPlugged, removeDevice, startDeviceHelper, type HotplugContext } from './plugging.ts';
 
 /** The program of the virtiofsd package, and as a fallback the one that QEMU shipped up to 7.2. */
 const servers = [
@@ -27,7 +27,7 @@ const servers = [
 const longestComplaint = 500;
 
 export async function plugDirectory(
-  tools: Plugging,
+  tools: HotplugContext,
   directory: DirectorySpec,
   signal: AbortSignal,
 ): Promise<void> {
@@ -45,12 +45,12 @@ export async function plugDirectory(
     await monitor.ask('chardev-add', { id, backend: { type: 'socket', data } }, signal);
     await monitor.ask(
       'device_add',
-      { driver: 'vhost-user-fs-pci', id, chardev: id, tag: tagOf(path), bus: portOf(bays, id) },
+      { driver: 'vhost-user-fs-pci', id, chardev: id, tag: virtiofsTagOf(path), bus: portOf(bays, id) },
       signal,
     );
   } catch (cause) {
     const complaint = (await readText(join(home, `${id}.log`))).trim().slice(-longestComplaint);
-    await endHelper(tools, id, signal);
+    await stopDeviceHelper(tools, id, signal);
     throw new HostError('CommandFailed', `sharing ${path}: virtiofsd reported "${complaint}"`, { cause });
   }
 }
@@ -74,20 +74,20 @@ export async function unplugDirectory(
   signal: AbortSignal,
 ): Promise<void> {
   // A retry does not wait for the guest, so that a guest that never releases the device does not block a worker each time.
-  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => endHelper(tools, id, signal));
+  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => stopDeviceHelper(tools, id, signal));
   await disconnect(tools, id, signal);
 }
 
 function disconnect(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   const isHeld = async (): Promise<boolean> => {
-    await tools.monitor.ask('chardev-remove', { id }, signal).catch(ignoreRefusal);
-    return has(tools.monitor, '/chardevs', id, signal);
+    await tools.monitor.ask('chardev-remove', { id }, signal).catch(ignoreAlreadyRemoved);
+    return hasQomChild(tools.monitor, '/chardevs', id, signal);
   };
-  return awaitRelease(tools, isHeld, signal);
+  return awaitDeviceRelease(tools, isHeld, signal);
 }
 
 async function startServer(
-  tools: Plugging,
+  tools: HotplugContext,
   { id, base, path, server: fuse, source, isOptional, isReadOnly, isRecursive, isShifted }: DirectorySpec,
   signal: AbortSignal,
 ): Promise<string> {
@@ -98,8 +98,8 @@ async function startServer(
   const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
   const origin =
     fuse === undefined
-      ? [`--ledger=${findLedger(tools.home)}`, `--file=${base}`, `--below=${source}`]
+      ? [`--ledger=${findHostPathLedger(tools.home)}`, `--file=${base}`, `--below=${source}`]
       : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
   const options = [`--user=${ids.base}`, ...origin, `--flags=${flags}`];
-  return startHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);
+  return startDeviceHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);
 }

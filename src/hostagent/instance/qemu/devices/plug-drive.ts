@@ -8,12 +8,12 @@ import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import { findRawDevice } from '../../../storage/raw/raw-device.ts';
 import { canUseDirectIo } from '../can-use-direct-io.ts';
 import { canUseIoUring } from '../can-use-io-uring.ts';
-import { ignoreRefusal } from '../change-machine.ts';
+import { ignoreAlreadyRemoved } from '../change-machine.ts';
 import { isVersion1 } from '../hardware/version.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import type { Monitor } from '../monitor.ts';
-import { bootIndexOf, countSataBays } from './bays.ts';
-import { awaitRelease, isPlugged, removeDevice, toQemuId, type Plugging } from './plugging.ts';
+import { bootIndexOf, countSataSlots } from './bays.ts';
+import { awaitDeviceRelease, isPlugged, removeDevice, toQemuId, type HotplugContext } from './plugging.ts';
 
 /** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its path nor its owner matters. */
 interface Drive extends Partial<DriveSpec> {
@@ -27,7 +27,7 @@ interface Drive extends Partial<DriveSpec> {
 
 const longestSerial = 36;
 
-export async function plugVolume(tools: Plugging, volume: DriveSpec, signal: AbortSignal): Promise<void> {
+export async function plugVolume(tools: HotplugContext, volume: DriveSpec, signal: AbortSignal): Promise<void> {
   const device = await findRawDevice(volume.base);
   const place =
     device === undefined
@@ -37,12 +37,12 @@ export async function plugVolume(tools: Plugging, volume: DriveSpec, signal: Abo
 }
 
 /** If the drive is already attached, only notifies the guest of its new size. */
-export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSignal): Promise<void> {
+export async function plugDrive(tools: HotplugContext, drive: Drive, signal: AbortSignal): Promise<void> {
   const { bays, monitor, start } = tools;
   const id = toQemuId(drive.id);
   if (await isPlugged(tools, id, signal)) return announceSize(tools, drive, signal);
   const slot = bays.drives.indexOf(drive.id);
-  const isSata = slot < countSataBays(start.spec.machine);
+  const isSata = slot < countSataSlots(start.spec.machine);
   if (isSata && (await findSataDrive(monitor, id, signal)) !== undefined) return;
   await closeDrive(tools, id, signal);
   await openDrive(tools, drive, signal);
@@ -101,10 +101,10 @@ async function openDrive(
 /** QEMU releases the file shortly after the device. */
 function closeDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   const isHeld = async (): Promise<boolean> => {
-    await tools.monitor.ask('blockdev-del', { 'node-name': id }, signal).catch(ignoreRefusal);
+    await tools.monitor.ask('blockdev-del', { 'node-name': id }, signal).catch(ignoreAlreadyRemoved);
     return (await readBytes(tools, id, signal)) !== undefined;
   };
-  return awaitRelease(tools, isHeld, signal);
+  return awaitDeviceRelease(tools, isHeld, signal);
 }
 
 async function announceSize(

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { NicSpec } from '../../../device/driver.ts';
 import { portScriptCommand, portUndoCommand } from '../../../network/port-script.ts';
 import { canUseVhost } from '../can-use-vhost.ts';
-import { ignoreRefusal } from '../change-machine.ts';
+import { ignoreAlreadyRemoved } from '../change-machine.ts';
 import { countDescriptors, describeNic, describeTap, listTapOptions } from '../hardware/nics.ts';
 import { countQueues } from '../hardware/version.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -80,9 +80,9 @@ export async function unplugNic(tools: MachineTools, id: string, signal: AbortSi
 }
 
 async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
-  await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
+  await monitor.ask('netdev_del', { id }, signal).catch(ignoreAlreadyRemoved);
   for (const fdname of nameDescriptors(id, maxDescriptors))
-    await monitor.ask('closefd', { fdname }, signal).catch(ignoreRefusal);
+    await monitor.ask('closefd', { fdname }, signal).catch(ignoreAlreadyRemoved);
 }
 
 /** Returns the names that muster-vm's `hand_over_tap` gives to the descriptors. */

@@ -1,15 +1,15 @@
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { vmProgram } from '../../../exec/jail.ts';
-import { has, ignoreRefusal } from '../change-machine.ts';
+import { hasQomChild, ignoreAlreadyRemoved } from '../change-machine.ts';
 import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import type { Bays } from './bays.ts';
+import type { DeviceSlots } from './bays.ts';
 
 /** A VM to which a host device is being attached. */
-export interface Plugging extends MachineTools {
+export interface HotplugContext extends MachineTools {
   readonly start: MachineStart;
-  readonly bays: Bays;
+  readonly bays: DeviceSlots;
 }
 
 const releaseMs = 10_000;
@@ -21,7 +21,7 @@ export function toQemuId(id: string): string {
 }
 
 export function isPlugged({ monitor }: MachineTools, id: string, signal: AbortSignal): Promise<boolean> {
-  return has(monitor, '/machine/peripheral', id, signal);
+  return hasQomChild(monitor, '/machine/peripheral', id, signal);
 }
 
 export async function removeDevice(
@@ -30,11 +30,11 @@ export async function removeDevice(
   signal: AbortSignal,
   maxMs?: number,
 ): Promise<void> {
-  await tools.monitor.ask('device_del', { id }, signal).catch(ignoreRefusal);
-  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal, maxMs);
+  await tools.monitor.ask('device_del', { id }, signal).catch(ignoreAlreadyRemoved);
+  await awaitDeviceRelease(tools, () => isPlugged(tools, id, signal), signal, maxMs);
 }
 
-export async function awaitRelease(
+export async function awaitDeviceRelease(
   { clock }: MachineTools,
   isHeld: () => Promise<boolean>,
   signal: AbortSignal,
@@ -49,8 +49,8 @@ export async function awaitRelease(
 }
 
 /** Starts a helper process, replacing any with the same ID. See `native/muster-vm/helper.c`. */
-export function startHelper(
-  { commands, home, start }: Plugging,
+export function startDeviceHelper(
+  { commands, home, start }: HotplugContext,
   id: string,
   what: readonly string[],
   signal: AbortSignal,
@@ -62,7 +62,7 @@ export function startHelper(
   );
 }
 
-export async function endHelper(
+export async function stopDeviceHelper(
   { commands, home }: MachineTools,
   id: string,
   signal: AbortSignal,

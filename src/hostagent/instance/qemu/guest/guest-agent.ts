@@ -5,9 +5,9 @@ import { orAborted } from '../../../../base/or-aborted.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { Session } from '../../../exec/session.ts';
 import { hasListener } from '../../backend/has-listener.ts';
-import { usualEnvironment } from '../../backend/usual-environment.ts';
+import { defaultExecEnvironment } from '../../backend/default-exec-environment.ts';
 import type { InstanceUsage } from '../../driver.ts';
-import { connectIn } from '../connect-in.ts';
+import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
 import { GuestLink } from './guest-link.ts';
 import { GuestSession, type GuestProgram } from './guest-session.ts';
 
@@ -73,7 +73,7 @@ export class GuestAgent {
     using deadline = createDeadline(this.#clock, answerMs, 'powering a guest off');
     const session = new GuestSession(
       link,
-      { words: ['poweroff'], environment: usualEnvironment },
+      { words: ['poweroff'], environment: defaultExecEnvironment },
       deadline.signal,
     );
     // The session ends with the VM. If it fails, the VM is killed after the grace period.
@@ -179,7 +179,7 @@ export class GuestAgent {
   #connect(): Promise<GuestLink | undefined> {
     this.#link = this.#link.then(async (known) => {
       if (known?.isClosed === false) return known;
-      const socket = await connectIn(this.#home, 'agent').catch(() => undefined);
+      const socket = await connectSocketInDirectory(this.#home, 'agent').catch(() => undefined);
       return socket && new GuestLink(socket.unref(), this.#clock, this.onUp);
     });
     return this.#link;

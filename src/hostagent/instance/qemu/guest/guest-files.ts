@@ -4,9 +4,9 @@ import { describeError } from '../../../../base/describe-error.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import { describeFileWork } from '../../backend/file-work.ts';
-import { nameGeneration } from '../../backend/input-store.ts';
-import { usualEnvironment } from '../../backend/usual-environment.ts';
+import { buildFileOperationArgs } from '../../backend/file-work.ts';
+import { nameVersionDirectory } from '../../backend/secret-files-tmpfs.ts';
+import { defaultExecEnvironment } from '../../backend/default-exec-environment.ts';
 import type { InputFile, InputValues, InstanceObservation } from '../../driver.ts';
 import type { GuestAgent } from './guest-agent.ts';
 import type { GuestProgram } from './guest-session.ts';
@@ -14,7 +14,7 @@ import type { GuestProgram } from './guest-session.ts';
 const deliveryMs = 120_000;
 
 /** Returns the source name of the tmpfs that holds a directory of `spec.files`. */
-export function tagOfFiles(path: string): string {
+export function tmpfsSourceNameOf(path: string): string {
   return `muster-files-${sha256Hex(path).slice(0, 16)}`;
 }
 
@@ -60,7 +60,7 @@ export class GuestFiles {
 
   #findDue(): { readonly path: string; readonly files: readonly InputFile[] } | undefined {
     for (const { path, files } of this.#wanted)
-      if (files !== undefined && this.#delivered.get(path) !== nameGeneration(files)) return { path, files };
+      if (files !== undefined && this.#delivered.get(path) !== nameVersionDirectory(files)) return { path, files };
     return undefined;
   }
 
@@ -72,7 +72,7 @@ export class GuestFiles {
       const delivered = this.#delivered;
       try {
         await this.#publish(due.path, due.files);
-        delivered.set(due.path, nameGeneration(due.files));
+        delivered.set(due.path, nameVersionDirectory(due.files));
         this.#failure = undefined;
       } catch (error) {
         // If the guest agent has restarted during the failed delivery, try again with the new agent.
@@ -88,12 +88,12 @@ export class GuestFiles {
   async #publish(path: string, files: readonly InputFile[]): Promise<void> {
     using deadline = createDeadline(this.#clock, deliveryMs, 'writing files in the guest');
     const directory = quoteForShell(path);
-    const generation = nameGeneration(files);
-    const tag = tagOfFiles(path);
+    const generation = nameVersionDirectory(files);
+    const tag = tmpfsSourceNameOf(path);
     const run = (doing: string, script: string): Promise<void> =>
       this.#run(
         doing,
-        { words: ['sh', '-ec', script], environment: usualEnvironment, directory: '/' },
+        { words: ['sh', '-ec', script], environment: defaultExecEnvironment, directory: '/' },
         deadline.signal,
       );
     await run(
@@ -103,7 +103,7 @@ grep -q '^${tag} ' /proc/mounts || mount -t tmpfs -o mode=755,size=16m,nodev,nos
 cd ${directory}; mkdir -p -m 755 ${generation}`,
     );
     for (const { name, base64, mode, uid, gid } of files) {
-      const words = describeFileWork({
+      const words = buildFileOperationArgs({
         action: 'put',
         path: `${path}/${generation}/${name}`,
         makesParents: false,

@@ -4,10 +4,10 @@ import { createDeadline } from '../../../../base/deadline.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { DeviceSpec, DirectorySpec } from '../../../device/driver.ts';
-import { usualEnvironment } from '../../backend/usual-environment.ts';
+import { defaultExecEnvironment } from '../../backend/default-exec-environment.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import type { GuestAgent } from './guest-agent.ts';
-import { tagOfFiles, type GuestFiles } from './guest-files.ts';
+import { tmpfsSourceNameOf, type GuestFiles } from './guest-files.ts';
 
 type MountedSpec = Pick<RuntimeSpec, 'devices' | 'fileDirectories'>;
 
@@ -15,14 +15,14 @@ const longestTag = 35;
 const scriptMs = 15_000;
 
 /** Returns the virtiofs tag that the guest mounts: `muster.srv.www` for /srv/www, or a digest if the path does not fit. */
-export function tagOf(path: string): string {
+export function virtiofsTagOf(path: string): string {
   const plain = `muster${path.replaceAll('/', '.')}`;
   if (/^[\w/-]+$/.test(path) && plain.length <= longestTag) return plain;
   return `muster-${sha256Hex(path).slice(0, 16)}`;
 }
 
 /** Returns a script that adds the missing mounts. `tries` gives the guest time to detect a new PCI device. */
-export function describeMounts(
+export function buildGuestMountScript(
   devices: readonly DeviceSpec[],
   tries: number,
   fileDirectories: readonly string[] = [],
@@ -32,15 +32,15 @@ export function describeMounts(
     .filter(({ isCutOff }) => isCutOff !== true)
     .toSorted(outermostFirst);
   const mounts = [
-    ...shares.map(({ path }) => ({ path, tag: tagOf(path) })),
-    ...fileDirectories.map((path) => ({ path, tag: tagOfFiles(path) })),
+    ...shares.map(({ path }) => ({ path, tag: virtiofsTagOf(path) })),
+    ...fileDirectories.map((path) => ({ path, tag: tmpfsSourceNameOf(path) })),
   ].toSorted(outermostFirst);
   const calls = shares.map(({ path, isReadOnly }) => {
     const nested = mounts
       .filter((one) => one.path !== path && isWithin(normalizePath(one.path), normalizePath(path)))
       .toReversed()
       .map((one) => ` ${one.tag} ${quoteForShell(one.path)}`);
-    return `share ${tagOf(path)} ${quoteForShell(path)} ${isReadOnly === true ? 'ro' : 'rw'}${nested.join('')}\n`;
+    return `share ${virtiofsTagOf(path)} ${quoteForShell(path)} ${isReadOnly === true ? 'ro' : 'rw'}${nested.join('')}\n`;
   });
   if (calls.length === 0) return '';
   return `share() {
@@ -114,13 +114,13 @@ export class GuestMounts {
 
   /** Unmounts a directory that is already recorded as detached, and remounts the directories that were nested in it. */
   unmount({ path }: DirectorySpec): Promise<void> {
-    const unmount = `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`;
+    const unmount = `! grep -qF "${virtiofsTagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`;
     return this.#serially(() => `${unmount}\n${this.#describeMounts(1)}`);
   }
 
   #describeMounts(tries: number): string {
     const { devices = [], fileDirectories } = this.#readSpec() ?? {};
-    return describeMounts(devices, tries, fileDirectories);
+    return buildGuestMountScript(devices, tries, fileDirectories);
   }
 
   #serially(describe: () => string): Promise<void> {
@@ -136,7 +136,7 @@ export class GuestMounts {
     using deadline = createDeadline(this.#clock, scriptMs, 'mounting in a guest');
     const program = {
       words: ['sh', '-c', script],
-      environment: usualEnvironment,
+      environment: defaultExecEnvironment,
       directory: '/',
       user: 0,
       group: 0,

@@ -6,7 +6,7 @@ import { isJsonObject } from '../../../../base/json-object.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import { oneAtATime } from '../../../../base/keyed-mutex.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import { connectIn } from '../connect-in.ts';
+import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { toAddressLines } from './machine-addresses.ts';
 
@@ -27,7 +27,7 @@ export async function connectQemuAgent(
 ): ReturnType<Connect> {
   const ports = await monitor.list('query-chardev', {}, signal);
   return ports.some((port) => port['label'] === 'qga' && port['frontend-open'] === true)
-    ? connectIn(home, 'qga')
+    ? connectSocketInDirectory(home, 'qga')
     : undefined;
 }
 

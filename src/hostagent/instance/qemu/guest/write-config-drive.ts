@@ -6,8 +6,8 @@ import type { CommandRunner } from '../../../exec/command.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { guestFiles } from '../hardware/fixed-devices.ts';
 import { buildCloudSeed } from '../../backend/build-cloud-seed.ts';
-import { InputStore, withSeedInputs } from '../../backend/input-store.ts';
-import { describeMounts } from './guest-mounts.ts';
+import { SecretFilesTmpfs, withSeedInputs } from '../../backend/secret-files-tmpfs.ts';
+import { buildGuestMountScript } from './guest-mounts.ts';
 
 export const agentProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-guest');
 
@@ -51,7 +51,7 @@ export async function writeConfigDrive(
   spec: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<string> {
-  const store = new InputStore(home);
+  const store = new SecretFilesTmpfs(home);
   const inputs = await store.read();
   // The seed may have values of Secrets.
   const place = inputs === undefined ? home : store.directory;
@@ -79,7 +79,7 @@ export async function writeConfigDrive(
 
 /** The scripts that start the program `agent` in their directory, by file name. */
 export function describeAgentScripts({ devices }: RuntimeSpec): Readonly<Record<string, string>> {
-  return { 'start-agent': startAgent, 'mount-folders': describeMounts(devices, 1) };
+  return { 'start-agent': startAgent, 'mount-folders': buildGuestMountScript(devices, 1) };
 }
 
 export async function writeIso(

@@ -1,6 +1,6 @@
 import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { bayCounts, bootIndexOf } from '../devices/bays.ts';
+import { deviceSlotCounts, bootIndexOf } from '../devices/bays.ts';
 import { describeVga } from './board.ts';
 import { countQueues, hasAgentLoader, isVersion1 } from './version.ts';
 
@@ -44,7 +44,7 @@ export function describeFixedDevices(spec: RuntimeSpec): readonly string[] {
         ? `virtio-blk-pci,bus=port0,${root},num-queues=1`
         : `scsi-hd,bus=scsi.0,scsi-id=0,lun=0,${root},device_id=root`,
       ...Array.from(
-        { length: bayCounts.cards },
+        { length: deviceSlotCounts.cards },
         (_, port) =>
           `pcie-root-port,id=card${port},chassis=${100 + port},addr=6.${port},multifunction=on,io-reserve=0`,
       ),
@@ -62,7 +62,7 @@ const loaderMedia = [
   ...loaderSerials.flatMap((serial, index) => [
     ...['-drive', `if=none,id=${serial},format=raw,readonly=on,file=/${guestFiles.loaderCd}`],
     '-device',
-    `scsi-cd,bus=scsi.0,scsi-id=${bayCounts.drives + index},lun=0,drive=${serial},serial=${serial},device_id=${serial}`,
+    `scsi-cd,bus=scsi.0,scsi-id=${deviceSlotCounts.drives + index},lun=0,drive=${serial},serial=${serial},device_id=${serial}`,
   ]),
 ];
 

@@ -1,6 +1,6 @@
 import type { NicSpec } from '../../../device/driver.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import type { Slots } from '../machine-shape.ts';
+import type { NicPciSlots } from '../machine-shape.ts';
 import { countQueues } from './version.ts';
 
 // With four PCIe ports before it, the first NIC is named enp5s0, which is the name that LXD's images configure.
@@ -15,7 +15,7 @@ export interface TapSettings {
 export function describeNic(
   spec: Pick<RuntimeSpec, 'machine'>,
   { id, hwaddr, mtu }: NicSpec,
-  slots: Slots,
+  slots: NicPciSlots,
 ): object {
   const bus = `port${fixedPorts + slots.indexOf(id)}`;
   const queues = countQueues(spec);

@@ -22,7 +22,7 @@ export function hasAgentLoader(spec: Versioned): boolean {
 /**
  * Lists the settings that the guest can see, for the comparison with saved memory. Empty for every VM of an earlier release.
  */
-export function listTraits({ machine }: Versioned): readonly string[] {
+export function listGuestVisibleSettings({ machine }: Versioned): readonly string[] {
   return [
     ...(machine?.version === undefined ? [] : [`version ${machine.version}`]),
     ...(machine?.hasBios === true ? ['BIOS'] : []),

@@ -1,14 +1,14 @@
 import { HostError } from '../../../exec/host-error.ts';
-import { refuseTies } from '../../backend/memory-ties.ts';
-import type { LiveTarget } from '../../driver.ts';
-import { endMachine } from '../launch-machine.ts';
+import { refuseHostBoundDevices } from '../../backend/memory-ties.ts';
+import type { LiveMigrationTarget } from '../../driver.ts';
+import { killVm } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { abortSending } from './mirror.ts';
 import { sendMachine } from './send-machine.ts';
 
-/** What this process knows of a VM's last live move away from this host. See `MachineMemory`. */
-export class Departure {
+/** What this process knows of a VM's last live move away from this host. See `VmMemoryOperations`. */
+export class OutgoingMigration {
   readonly #tools: MachineTools;
   #sending = new AbortController();
   /** The deadline for the handover of a VM that a move has paused. */
@@ -21,7 +21,7 @@ export class Departure {
 
   async *send(
     findRun: () => Promise<Required<MachineState>>,
-    target: LiveTarget,
+    target: LiveMigrationTarget,
     signal: AbortSignal,
   ): AsyncGenerator<Buffer> {
     // Resuming the VM aborts this signal, so that a cancelled move cannot pause the VM later.
@@ -31,7 +31,7 @@ export class Departure {
     // Within the cluster, the target attaches the same shared volumes. It rejects the VM if the source's list of them
     // differs from its own.
     const isLinked = target.run !== undefined;
-    refuseTies({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
+    refuseHostBoundDevices({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
     this.#sent = { run: target.run, isWhole: false, isEnded: false };
     const sent = this.#sent;
     yield* sendMachine(
@@ -59,7 +59,7 @@ export class Departure {
   async endSent(run: string, signal: AbortSignal): Promise<void> {
     const sent = this.#sent;
     if (sent?.run !== run || !sent.isWhole || sent.isEnded || this.isOverdue()) return;
-    await endMachine(this.#tools, signal);
+    await killVm(this.#tools, signal);
     sent.isEnded = true;
   }
 

@@ -1,4 +1,4 @@
-import { maxMachineNics } from '../../../../api/instance/machines.ts';
+import { maxVmNics } from '../../../../api/instance/machines.ts';
 import { asObject, isJsonObject, parseJson } from '../../../../base/json-object.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
@@ -8,17 +8,17 @@ import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
 import { parseAddressWidth, type AddressWidth } from '../cpu/address-bits.ts';
 import { readAddressBits } from '../cpu/read-host-cpu.ts';
-import { listLacking, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
-import { bayCounts } from '../devices/bays.ts';
-import { readDriveBays } from '../devices/member-devices.ts';
-import { nicsOf, sizeOf, type Slots } from '../machine-shape.ts';
+import { listMissingCpuFeatures, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
+import { deviceSlotCounts } from '../devices/bays.ts';
+import { readDriveSlots } from '../devices/member-devices.ts';
+import { nicsOf, sizeOf, type NicPciSlots } from '../machine-shape.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { listTraits } from '../hardware/version.ts';
-import { listTies } from '../../backend/memory-ties.ts';
+import { listGuestVisibleSettings } from '../hardware/version.ts';
+import { listHostBoundDevices } from '../../backend/memory-ties.ts';
 
 /** What a QEMU needs, besides the definition, to load another one's memory. */
-export interface Layout extends AddressWidth {
+export interface VmHardwareLayout extends AddressWidth {
   readonly uid: string;
   /** A digest of the hardware that the guest sees. */
   readonly hardware: string;
@@ -28,14 +28,14 @@ export interface Layout extends AddressWidth {
   readonly cpuModel?: string | undefined;
   readonly cpu?: ExpandedCpu | undefined;
   readonly hotplugMib?: number | undefined;
-  readonly slots: Slots;
+  readonly slots: NicPciSlots;
   /** The sizes of the hot-plugged memory modules. */
   readonly addedMib: readonly number[];
   readonly diskBytes: number;
   /** In a live move: the target opens the same root disk. */
   readonly isDiskShared?: true;
   /** In a live move: the bays of the attached volumes. */
-  readonly drives?: Slots | undefined;
+  readonly drives?: NicPciSlots | undefined;
 }
 
 /** Flags of /proc/cpuinfo that Linux defines itself, and adds or removes between versions. No guest sees them. */
@@ -46,7 +46,7 @@ export async function readLayout(
   tools: MachineTools,
   { slots, start }: Required<MachineState>,
   signal: AbortSignal,
-): Promise<Layout> {
+): Promise<VmHardwareLayout> {
   const { spec, platform } = start;
   const modules = await tools.monitor.list('query-memory-devices', {}, signal);
   const accelerator = platform?.accelerator ?? (await tools.findAccelerator());
@@ -67,7 +67,7 @@ export async function readLayout(
     slots,
     addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
-    drives: await readDriveBays(tools, start),
+    drives: await readDriveSlots(tools, start),
   };
 }
 
@@ -91,17 +91,17 @@ export function digestHardware(spec: RuntimeSpec): string {
     nics,
     spec.machine?.hasSecureBoot,
     spec.devices.some(({ type }) => type === 'tpm'),
-    ...listTies(spec),
+    ...listHostBoundDevices(spec),
     ...(spec.machine?.hasHugePages === true ? ['huge pages'] : []),
     ...(spec.isNesting === true ? ['nesting'] : []),
-    ...listTraits(spec),
+    ...listGuestVisibleSettings(spec),
   ];
   return sha256Hex(JSON.stringify(parts));
 }
 
 /** Returns why memory with this layout cannot be resumed under this spec on a host with these features, or undefined. */
 export function findIncompatibility(
-  layout: Layout,
+  layout: VmHardwareLayout,
   spec: RuntimeSpec,
   features: readonly string[],
   own?: ExpandedCpu,
@@ -110,7 +110,7 @@ export function findIncompatibility(
     return 'its CPUs, memory, devices or firmware differ from those that it ran with';
   const lacking =
     layout.cpu && own
-      ? listLacking(layout.cpu, own)
+      ? listMissingCpuFeatures(layout.cpu, own)
       : layout.features.filter((feature) => !features.includes(feature) && !kernelFlags.test(feature));
   return lacking.length === 0 ? undefined : `the CPU of this member lacks ${lacking.slice(0, 10).join(', ')}`;
 }
@@ -119,7 +119,7 @@ export function findIncompatibility(
  * Returns undefined if the text is not a valid layout. It is untrusted, because it may come from a volume that
  * QEMU writes to.
  */
-export function parseLayout(text: string): Layout | undefined {
+export function parseLayout(text: string): VmHardwareLayout | undefined {
   const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, drives, ...rest } =
     asObject(parseJson(text));
   const cpu = parseExpandedCpu(rest['cpu']);
@@ -132,9 +132,9 @@ export function parseLayout(text: string): Layout | undefined {
     (cpu !== undefined || rest['cpu'] === undefined) &&
     (hotplugMib === undefined || hotplugMib === 0 || isCount(hotplugMib)) &&
     isList(features, 1_000, isWord) &&
-    isList(slots, maxMachineNics, isWord) &&
+    isList(slots, maxVmNics, isWord) &&
     isList(addedMib, hotplugLimits.memorySlots, isCount) &&
-    (drives === undefined || isList(drives, bayCounts.drives, isWord)) &&
+    (drives === undefined || isList(drives, deviceSlotCounts.drives, isWord)) &&
     isCount(diskBytes);
   return isWhole
     ? {

@@ -1,7 +1,7 @@
 import { createProgressMeter } from '../../../../api/formats/progress.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import { ignoreRefusal } from '../change-machine.ts';
+import { ignoreAlreadyRemoved } from '../change-machine.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { pollIntervalMs } from './migration.ts';
 
@@ -68,7 +68,7 @@ export async function awaitMirror(
 export async function abortSending({ clock, monitor }: MachineTools): Promise<void> {
   using deadline = createDeadline(clock, cleanupMs, 'aborting a live move');
   const ask = (command: string, args: object): Promise<unknown> =>
-    monitor.ask(command, args, deadline.signal).catch(ignoreRefusal);
+    monitor.ask(command, args, deadline.signal).catch(ignoreAlreadyRemoved);
   await ask('migrate_cancel', {});
   while ((await monitor.list('query-block-jobs', {}, deadline.signal)).length > 0) {
     await ask('job-cancel', { id: 'mirror' });

@@ -5,20 +5,20 @@ import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { machineDiskFile } from '../../../storage/content/unpack-disk.ts';
 import { findRawDevice } from '../../../storage/raw/raw-device.ts';
-import type { RuntimeSpec, LiveSource } from '../../driver.ts';
-import { ignoreRefusal, readDiskBytes } from '../change-machine.ts';
+import type { RuntimeSpec, LiveMigrationSource } from '../../driver.ts';
+import { ignoreAlreadyRemoved, readDiskBytes } from '../change-machine.ts';
 import { findLocalIncompatibility } from '../choose-platform.ts';
-import { connectIn } from '../connect-in.ts';
-import { plugDrivesAt } from '../devices/member-devices.ts';
+import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
+import { plugDrivesAtSavedSlots } from '../devices/member-devices.ts';
 import { findJail } from '../find-jail.ts';
 import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { parseLayout, type Layout } from './layout.ts';
+import { parseLayout, type VmHardwareLayout } from './layout.ts';
 import { readFrames, type Frame } from './live-frames.ts';
 import { awaitMigration, beginReceiving } from './migration.ts';
 import { createStagedState } from './staged-state.ts';
-import { beginReceipts } from './window.ts';
+import { startAcknowledgingBytes } from './window.ts';
 
 const lastMs = 30_000;
 const windowNode = 'root-window';
@@ -29,7 +29,7 @@ const windowNode = 'root-window';
 export async function receiveMachine(
   tools: MachineTools,
   spec: RuntimeSpec,
-  { open, report, foreignIds, isDiskShared = false }: LiveSource,
+  { open, report, foreignIds, isDiskShared = false }: LiveMigrationSource,
   parent: AbortSignal,
 ): Promise<Required<MachineState>> {
   const { clock, commands, monitor } = tools;
@@ -47,10 +47,10 @@ export async function receiveMachine(
   await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
-  await plugDrivesAt(tools, start, layout.drives, signal);
+  await plugDrivesAtSavedSlots(tools, start, layout.drives, signal);
   const disk = isDiskShared ? undefined : await serveDisk(tools, layout, signal);
   const memory = await beginReceiving(tools, signal);
-  const confirm = disk === undefined ? beginReceipts(answers) : undefined;
+  const confirm = disk === undefined ? startAcknowledgingBytes(answers) : undefined;
   disk?.pipe(answers);
   for await (const { kind, bytes } of frames) {
     const stream = { disk, memory, layout: undefined, progress: undefined }[kind];
@@ -63,7 +63,7 @@ export async function receiveMachine(
   await awaitMigration(tools, deadline.signal);
   if (disk !== undefined) {
     await monitor.ask('nbd-server-stop', {}, signal);
-    await monitor.ask('blockdev-del', { 'node-name': windowNode }, signal).catch(ignoreRefusal);
+    await monitor.ask('blockdev-del', { 'node-name': windowNode }, signal).catch(ignoreAlreadyRemoved);
   }
   const unconnected = spec.devices
     .filter(({ type }) => type === 'nic' || type === 'proxy')
@@ -74,9 +74,9 @@ export async function receiveMachine(
 async function checkLayout(
   tools: MachineTools,
   spec: RuntimeSpec,
-  { first, foreignIds }: { readonly first: Frame | undefined; readonly foreignIds: LiveSource['foreignIds'] },
+  { first, foreignIds }: { readonly first: Frame | undefined; readonly foreignIds: LiveMigrationSource['foreignIds'] },
   signal: AbortSignal,
-): Promise<Layout> {
+): Promise<VmHardwareLayout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
   // The source's device IDs may differ from ours. Translating them is safe, because the guest sees only a NIC's slot.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
@@ -96,7 +96,7 @@ async function checkLayout(
  * Throws unless the source and the target agree on whether the disk is shared, because the guest would otherwise continue on an
  * empty disk. Each side decides that from its own copy of the object.
  */
-async function requireSameDisk({ rootfs }: RuntimeSpec, layout: Layout, isShared: boolean): Promise<void> {
+async function requireSameDisk({ rootfs }: RuntimeSpec, layout: VmHardwareLayout, isShared: boolean): Promise<void> {
   if (
     isShared !== (layout.isDiskShared === true) ||
     (isShared && (await findRawDevice(rootfs)) === undefined)
@@ -106,7 +106,7 @@ async function requireSameDisk({ rootfs }: RuntimeSpec, layout: Layout, isShared
 
 async function serveDisk(
   { home, monitor }: MachineTools,
-  { diskBytes }: Layout,
+  { diskBytes }: VmHardwareLayout,
   signal: AbortSignal,
 ): Promise<Socket> {
   // A mirror needs equal sizes, and a raw disk is rounded up.
@@ -132,7 +132,7 @@ async function serveDisk(
     },
     signal,
   );
-  return addAbortSignal(signal, await connectIn(home, 'disk'));
+  return addAbortSignal(signal, await connectSocketInDirectory(home, 'disk'));
 }
 
 function write(socket: Socket, what: string, bytes: Buffer): Promise<void> {

@@ -1,16 +1,16 @@
 import { streamStallMs } from '../../../../api/storage/disk-work.ts';
-import { createDeadline, renewWithEach } from '../../../../base/deadline.ts';
+import { createDeadline, renewDeadlinePerChunk } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
 import { withRevert } from '../../../exec/revert.ts';
-import { feedCommand, readCommand } from '../../../exec/stream-command.ts';
+import { runWithStreamedInput, streamCommandOutput } from '../../../exec/stream-command.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { findLocalIncompatibility } from '../choose-platform.ts';
 import { findJail } from '../find-jail.ts';
 import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { digestHardware, parseLayout, readLayout, type Layout } from './layout.ts';
+import { digestHardware, parseLayout, readLayout, type VmHardwareLayout } from './layout.ts';
 import { awaitMigration, beginReceiving, beginSending, streamMemory } from './migration.ts';
 
 // Saved memory is two files beside the disk, so that it is part of snapshots and moves. It matches that disk
@@ -27,11 +27,11 @@ export async function saveMemory(
   const { spec } = run.start;
   const saved = await readSaved(tools, spec, parent);
   if (saved?.uid === spec.uid && saved.hardware === digestHardware(spec)) return;
-  await forgetMemory(tools, spec, parent);
-  await takeBack(tools, spec, parent);
+  await discardSavedMemory(tools, spec, parent);
+  await reactivateSourceQemu(tools, spec, parent);
   await withRevert(async (revert) => {
     // A partial file would keep the pool full for all of its volumes.
-    revert.add(() => forgetMemory(tools, spec, parent));
+    revert.add(() => discardSavedMemory(tools, spec, parent));
     await writeMemory(tools, run, parent);
   });
 }
@@ -40,10 +40,10 @@ export async function saveMemory(
  * Reactivates a QEMU that has sent its memory. Until it runs again, it has released its disk and cannot send. It
  * ends up paused.
  */
-export async function takeBack(tools: MachineTools, spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
+export async function reactivateSourceQemu(tools: MachineTools, spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
   if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
-  await forgetMemory(tools, spec, signal);
+  await discardSavedMemory(tools, spec, signal);
   await monitor.ask('cont', {}, signal);
   await monitor.ask('stop', {}, signal);
 }
@@ -64,7 +64,7 @@ async function writeMemory(
       ...inJail(jail, ['dd', 'of=memory', 'bs=1M', 'conv=fsync', 'status=none']),
       doing: 'saving the memory',
     };
-    await feedCommand(tools.sessions, write, () => renewWithEach<Buffer>(deadline, stream), signal);
+    await runWithStreamedInput(tools.sessions, write, () => renewDeadlinePerChunk<Buffer>(deadline, stream), signal);
   } finally {
     stream.destroy();
   }
@@ -75,7 +75,7 @@ async function writeMemory(
   );
 }
 
-export async function forgetMemory(
+export async function discardSavedMemory(
   tools: MachineTools,
   spec: RuntimeSpec,
   signal: AbortSignal,
@@ -105,7 +105,7 @@ export async function loadMemory(
     doing: 'loading the memory',
   };
   await streamMemory(
-    renewWithEach(deadline, readCommand(tools.sessions, read, signal)),
+    renewDeadlinePerChunk(deadline, streamCommandOutput(tools.sessions, read, signal)),
     await beginReceiving(tools, signal),
   );
   await awaitMigration(tools, signal);
@@ -116,7 +116,7 @@ async function readSaved(
   tools: MachineTools,
   spec: RuntimeSpec,
   signal: AbortSignal,
-): Promise<Layout | undefined> {
+): Promise<VmHardwareLayout | undefined> {
   const script = `[ ! -f memory.json ] || head -c ${maxLayoutBytes} memory.json`;
   return parseLayout(
     await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal),

@@ -4,22 +4,22 @@ import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline, type Deadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import type { ReportProgress } from '../../../jobs.ts';
-import type { LiveTarget } from '../../driver.ts';
+import type { LiveMigrationTarget } from '../../driver.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { readLayout } from './layout.ts';
 import { formatFrame, type Frame } from './live-frames.ts';
 import { awaitMigration, beginSending, pollIntervalMs, readMigration } from './migration.ts';
 import { endMirror, abortSending, startMirror } from './mirror.ts';
-import { takeBack } from './saved-memory.ts';
-import { openWindow, type Window } from './window.ts';
+import { reactivateSourceQemu } from './saved-memory.ts';
+import { createSendWindow, type SendWindow } from './window.ts';
 
 /** How long a move may take to catch up with the guest, after the first copy of its disk. */
 const catchUpMs = 12 * 3_600_000;
 const reportEveryMs = 1_000;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
-interface Sending extends LiveTarget {
+interface Sending extends LiveMigrationTarget {
   /** Called once the VM is paused and only a thaw can resume it, with the monotonic time by which the pause must end. */
   readonly onPaused: (dueMs: number) => void;
 }
@@ -94,7 +94,7 @@ async function send(
   const say = (kind: Frame['kind'], text: string): boolean =>
     frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
   const speed = new SpeedLimit(clock, limits.bytesPerSecond);
-  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>, window?: Window): Promise<void> => {
+  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>, window?: SendWindow): Promise<void> => {
     for await (const bytes of stream) {
       await speed.take(bytes.length, signal);
       await window?.(bytes.length, signal);
@@ -114,7 +114,7 @@ async function send(
   // QEMU blocks until the NBD server has sent its greeting, so the mirror starts only after that greeting has arrived.
   await once(answers, 'readable', { signal });
   // Reactivate the VM only after the target's greeting, which proves that the target has discarded any earlier attempt.
-  await takeBack(tools, run.start.spec, signal);
+  await reactivateSourceQemu(tools, run.start.spec, signal);
   if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));
     pass('disk', disk).catch(() => undefined); // the mirror job reports the failure
@@ -133,7 +133,7 @@ async function send(
     await monitor.ask('stop', {}, signal);
   }
   const memory = await beginSending(tools, true, signal);
-  const passed = pass('memory', memory, isDiskShared ? openWindow(answers) : undefined);
+  const passed = pass('memory', memory, isDiskShared ? createSendWindow(answers) : undefined);
   passed.catch(() => undefined); // awaited below
   const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();

@@ -6,8 +6,8 @@ import { isJsonObject } from '../../../../base/json-object.ts';
 import { inJail, type Jail } from '../../../exec/jail.ts';
 import { isAlive } from '../../../exec/process-identity.ts';
 import type { RuntimeSpec } from '../../driver.ts';
-import { ignoreRefusal } from '../change-machine.ts';
-import { findVolumeJail, readIds, standInOf } from '../find-jail.ts';
+import { ignoreAlreadyRemoved } from '../change-machine.ts';
+import { findVolumeJail, readIds, stagingJailDirectoryOf } from '../find-jail.ts';
 import { firmwareOf } from '../hardware/board.ts';
 import type { MachineStart, MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -37,7 +37,7 @@ sync .
 `;
 
 export function hasStagedState(tools: MachineTools): boolean {
-  return existsSync(standInOf(tools)) || existsSync(copiedOf(tools));
+  return existsSync(stagingJailDirectoryOf(tools)) || existsSync(copiedOf(tools));
 }
 
 export async function createStagedState(
@@ -46,12 +46,12 @@ export async function createStagedState(
   signal: AbortSignal,
 ): Promise<void> {
   const { base } = await readIds(tools, rootfs, signal);
-  await mkdir(standInOf(tools), { mode: 0o700 });
-  await chown(standInOf(tools), base, base);
+  await mkdir(stagingJailDirectoryOf(tools), { mode: 0o700 });
+  await chown(stagingJailDirectoryOf(tools), base, base);
 }
 
 export async function removeStagedState(tools: MachineTools): Promise<void> {
-  for (const directory of [standInOf(tools), copiedOf(tools)])
+  for (const directory of [stagingJailDirectoryOf(tools), copiedOf(tools)])
     await rm(directory, { recursive: true, force: true });
 }
 
@@ -70,9 +70,9 @@ export async function commitStagedState(
   const copy = (from: string, ...how: readonly string[]): Promise<string> =>
     tools.commands.run(inJail(jail, ['sh', '-c', copyScript, 'copy', ...how], [`--etc=${from}`]), signal);
   // Copy all files regardless of their age the first time, because the volume's timestamps come from another host's clock.
-  if (existsSync(standInOf(tools))) {
-    await copy(standInOf(tools), 'always', 'all');
-    await rename(standInOf(tools), copiedOf(tools));
+  if (existsSync(stagingJailDirectoryOf(tools))) {
+    await copy(stagingJailDirectoryOf(tools), 'always', 'all');
+    await rename(stagingJailDirectoryOf(tools), copiedOf(tools));
   }
   const isUp = await isAlive(start.process);
   if (isUp && start.spec.devices.some(({ type }) => type === 'tpm'))
@@ -99,7 +99,7 @@ async function switchVariables(
   const drives = await monitor.list('query-block', {}, signal);
   const inserted = drives.find(({ device }) => device === 'vars')?.['inserted'];
   if (!isJsonObject(inserted) || inserted['node-name'] === volumeNode) return;
-  await monitor.ask('blockdev-del', { 'node-name': volumeNode }, signal).catch(ignoreRefusal);
+  await monitor.ask('blockdev-del', { 'node-name': volumeNode }, signal).catch(ignoreAlreadyRemoved);
   await monitor.lend(
     { file: join(jail.directory, firmwareOf(start.spec).variables), flags: '' },
     'blockdev-add',
@@ -115,5 +115,5 @@ async function switchVariables(
 }
 
 function copiedOf(tools: MachineTools): string {
-  return `${standInOf(tools)}.copied`;
+  return `${stagingJailDirectoryOf(tools)}.copied`;
 }

@@ -9,10 +9,10 @@ const receiptBytes = 128 * 1024;
 const windowBytes = 1024 ** 2;
 
 /** Waits until that many more bytes may be sent. */
-export type Window = (bytes: number, signal: AbortSignal) => Promise<void>;
+export type SendWindow = (bytes: number, signal: AbortSignal) => Promise<void>;
 
 /** Creates the send window on the source. */
-export function openWindow(answers: Readable): Window {
+export function createSendWindow(answers: Readable): SendWindow {
   let openBytes = windowBytes;
   answers.on('data', (receipts: Buffer) => (openBytes += receipts.length * receiptBytes));
   return async (bytes, signal) => {
@@ -22,7 +22,7 @@ export function openWindow(answers: Readable): Window {
 }
 
 /** Runs on the target, and returns a function that acknowledges bytes. The first acknowledgement signals that it is ready. */
-export function beginReceipts(answers: Writable): (bytes: number) => void {
+export function startAcknowledgingBytes(answers: Writable): (bytes: number) => void {
   let unconfirmedBytes = receiptBytes;
   const confirm = (bytes: number): void => {
     unconfirmedBytes += bytes;

@@ -5,31 +5,31 @@ import { linkLocalAddress } from '../../../../base/net/eui64.ts';
 import { readOnce } from '../../../../base/read-once.ts';
 import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
 import { replaceFile } from '../../../../base/replace-file.ts';
-import { keptStateOf } from '../../../drift/kept-state.ts';
-import { keptTablesOf } from '../../../drift/kept-tables.ts';
+import { enforcedHostStateOf } from '../../../drift/enforced-host-state.ts';
+import { enforcedNftTablesOf } from '../../../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
 import { readText } from '../../../exec/read-text.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
-import { keepForNetwork } from '../../keep-for-network.ts';
+import { enforceNetworkExpectations } from '../../enforce-network-expectations.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
 import type { AddressBook } from '../address-book.ts';
 import {
   allowHairpins,
-  forgetFlows,
-  forgetNeighbors,
-  hideBridged,
-  showBridged,
+  deleteConntrackEntries,
+  flushNeighborEntries,
+  disableBridgeNetfilter,
+  enableBridgeNetfilter,
   type Flow,
-  expectSwitches,
+  expectNetfilterAndHairpin,
 } from './bridge-switches.ts';
 import {
   buildScript,
-  listContents,
-  noTables,
+  nftListContentsArgs,
+  emptyPolicyTables,
   parseContents,
   renderPolicyTables,
   type PolicyTables,
-  buildReplacement,
+  buildReplaceTablesScript,
 } from './policy-tables.ts';
 
 type NotedNic = NicOwner & Pick<LocalNic, 'routes'>;
@@ -148,20 +148,20 @@ export class BridgePolicies {
     if (this.#written === '') await this.#write(text);
     // Load the rules even if br_netfilter cannot be enabled. They then drop all traffic, which is safer than allowing it.
     const [shown] = await Promise.allSettled(
-      acls.groups.length === 0 ? [] : [showBridged(this.#commands, network.interface, signal)],
+      acls.groups.length === 0 ? [] : [enableBridgeNetfilter(this.#commands, network.interface, signal)],
     );
     const all = forwards.flatMap((forward) => forward.targets);
     const added = all.filter(({ nic }) => !this.#targets.has(nic)).map(({ address }) => address);
-    await forgetNeighbors(this.#commands, network.interface, added, signal);
+    await flushNeighborEntries(this.#commands, network.interface, added, signal);
     await this.#load(network, renderPolicyTables(network, nics, policies), signal);
     await this.#dropQueued(network, nics, policies, signal);
     const targets = (this.#targets = new Set(all.map(({ nic }) => nic)));
     const hairpins = [...seated].filter((id) => targets.has(id));
     await allowHairpins(this.#commands, hairpins, signal);
-    const switches = expectSwitches(network.interface, shown?.status === 'fulfilled', hairpins);
-    keepForNetwork(this.#commands, this.#path, network, switches);
+    const switches = expectNetfilterAndHairpin(network.interface, shown?.status === 'fulfilled', hairpins);
+    enforceNetworkExpectations(this.#commands, this.#path, network, switches);
     const listens = new Set(forwards.map(({ listenAddress }) => listenAddress));
-    await forgetFlows(this.#commands, this.#flows, { flows, listens }, signal);
+    await deleteConntrackEntries(this.#commands, this.#flows, { flows, listens }, signal);
     this.#flows = flows;
     await this.#write(text);
     if (shown?.status === 'rejected') throw shown.reason;
@@ -179,7 +179,7 @@ export class BridgePolicies {
   ): Promise<void> {
     const receivers = new Set(acls.groups.flatMap((group) => (group.ingress.length > 0 ? group.nics : [])));
     const added = nics.filter(({ id }) => receivers.has(id) && !this.#receivers.has(id));
-    await forgetNeighbors(
+    await flushNeighborEntries(
       this.#commands,
       network.interface,
       added.flatMap(({ addresses }) => addresses),
@@ -190,21 +190,21 @@ export class BridgePolicies {
 
   async #clear(network: NetworkRef, signal: AbortSignal): Promise<void> {
     if (this.#written === '') return;
-    await keptStateOf(this.#commands).release(this.#path);
-    await this.#load(network, noTables, signal);
-    await forgetFlows(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
+    await enforcedHostStateOf(this.#commands).release(this.#path);
+    await this.#load(network, emptyPolicyTables, signal);
+    await deleteConntrackEntries(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
     await rm(this.#path, { force: true });
     [this.#written, this.#flows, this.#targets, this.#receivers] = ['', [], new Set(), new Set()];
   }
 
   async #load({ interface: bridge }: NetworkRef, tables: PolicyTables, signal: AbortSignal): Promise<void> {
     const commands = this.#commands;
-    const present = parseContents(await commands.run({ program: 'nft', args: listContents }, signal), bridge);
+    const present = parseContents(await commands.run({ program: 'nft', args: nftListContentsArgs }, signal), bridge);
     const text = buildScript(bridge, tables, present);
-    await keptTablesOf(commands).replace(text, signal, buildReplacement(bridge, tables));
+    await enforcedNftTablesOf(commands).replace(text, signal, buildReplaceTablesScript(bridge, tables));
     if (!text.includes('delete table bridge ')) return;
-    await keptStateOf(commands).release(this.#path);
-    await hideBridged(commands, bridge, signal);
+    await enforcedHostStateOf(commands).release(this.#path);
+    await disableBridgeNetfilter(commands, bridge, signal);
   }
 
   async #write(text: string): Promise<void> {

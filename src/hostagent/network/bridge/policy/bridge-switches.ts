@@ -1,4 +1,4 @@
-import { type Expectation, type ExpectationGroup, expectOfLink } from '../../../drift/expectation.ts';
+import { type Expectation, type ExpectationGroup, expectLinkProperty } from '../../../drift/expectation.ts';
 import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import { loadModule } from '../../../exec/load-module.ts';
@@ -9,7 +9,7 @@ const spareOthersScript =
   'for switch in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >"$switch" || exit; done';
 
 /** Makes br_netfilter pass the traffic within this bridge to the rules of the inet family. */
-export async function showBridged(
+export async function enableBridgeNetfilter(
   commands: CommandRunner,
   bridge: string,
   signal: AbortSignal,
@@ -24,7 +24,7 @@ export async function showBridged(
   await commands.run(setFiltering(bridge, '1'), signal);
 }
 
-export function hideBridged(commands: CommandRunner, bridge: string, signal: AbortSignal): Promise<void> {
+export function disableBridgeNetfilter(commands: CommandRunner, bridge: string, signal: AbortSignal): Promise<void> {
   return ignoreFailure(commands.run(setFiltering(bridge, '0'), signal));
 }
 
@@ -49,14 +49,14 @@ export async function allowHairpins(
   );
 }
 
-/** Returns what `showBridged` and `allowHairpins` have set. */
-export function expectSwitches(
+/** Returns what `enableBridgeNetfilter` and `allowHairpins` have set. */
+export function expectNetfilterAndHairpin(
   bridge: string,
   isFiltered: boolean,
   hairpins: readonly string[],
 ): readonly ExpectationGroup[] {
   const filtering = ['nf_call_iptables', 'nf_call_ip6tables'].map((name) =>
-    expectOfLink(
+    expectLinkProperty(
       bridge,
       `setting ${name}`,
       ({ linkinfo }) => linkinfo?.info_data?.[name] !== 0,
@@ -77,7 +77,7 @@ export function expectSwitches(
  * resolves the address again, and the reply also updates the forwarding databases of the bridge and the tunnel.
  * Deleting an entry also drops the packets that wait for it.
  */
-export async function forgetNeighbors(
+export async function flushNeighborEntries(
   commands: CommandRunner,
   bridge: string,
   addresses: readonly string[],
@@ -101,7 +101,7 @@ export interface Flow {
  * Deletes stale conntrack entries. The kernel keeps a connection's first translation, and a UDP flow lasts while its client
  * sends. TCP connections to a removed target may continue, unless the listen address is no longer served.
  */
-export async function forgetFlows(
+export async function deleteConntrackEntries(
   commands: CommandRunner,
   before: readonly Flow[],
   now: { readonly flows: readonly Flow[]; readonly listens: ReadonlySet<string> },

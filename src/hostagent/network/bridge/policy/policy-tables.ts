@@ -2,7 +2,7 @@ import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import { digestChainPrefix, dropTable } from '../../nft-table.ts';
-import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';
+import { familyOf, formatChainHook, matchPorts, buildSetMatchRule, type Chains } from '../../nft-words.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
@@ -22,7 +22,7 @@ export type PolicyTables = Readonly<Record<TableFamily, Table>>;
 /** The current contents of the two tables, each as `FAMILY chain NAME` or `FAMILY set NAME`. */
 export type TableContents = ReadonlySet<string>;
 
-export const noTables: PolicyTables = {
+export const emptyPolicyTables: PolicyTables = {
   bridge: { chains: {}, sets: new Map() },
   inet: { chains: {}, sets: new Map() },
 };
@@ -39,7 +39,7 @@ export function renderPolicyTables(
 ): PolicyTables {
   const forwards = renderForwards(network, policies);
   if (policies.acls.groups.length === 0)
-    return { ...noTables, inet: sign({ chains: forwards, sets: new Map() }) };
+    return { ...emptyPolicyTables, inet: sign({ chains: forwards, sets: new Map() }) };
   const { chains, sets } = renderTiers(network, policies.acls);
   const { bridge, inet } = renderAclHooks(network, nics, policies);
   return {
@@ -54,7 +54,7 @@ function sign({ chains, sets }: Table): Table {
 }
 
 /** The arguments of nft for `parseContents`. */
-export const listContents = ['--terse', 'list chains bridge; list chains inet; list sets inet'];
+export const nftListContentsArgs = ['--terse', 'list chains bridge; list chains inet; list sets inet'];
 
 export function parseContents(text: string, networkInterface: string): TableContents {
   const found = new Set<string>();
@@ -103,12 +103,12 @@ export function buildScript(networkInterface: string, tables: PolicyTables, pres
 }
 
 /** Returns the script that replaces the tables, whatever they hold. */
-export function buildReplacement(networkInterface: string, tables: PolicyTables): string {
+export function buildReplaceTablesScript(networkInterface: string, tables: PolicyTables): string {
   return (['inet', 'bridge'] as const)
     .map(
       (family) =>
         dropTable(`${family} ${policyTable(networkInterface)}`) +
-        buildScript(networkInterface, { ...noTables, [family]: tables[family] }, new Set()),
+        buildScript(networkInterface, { ...emptyPolicyTables, [family]: tables[family] }, new Set()),
     )
     .join('');
 }
@@ -126,14 +126,14 @@ function renderForwards(
     const far = targets.filter(({ nic }) => farNics.has(nic)).map(({ address }) => address);
     return [
       ...(subnet === undefined ? [] : [`${ours} ${family} saddr ${canonicalSubnet(subnet)} masquerade`]),
-      ...ruleFor(far, (set) => `${ours} ${family} daddr ${set} masquerade`),
+      ...buildSetMatchRule(far, (set) => `${ours} ${family} daddr ${set} masquerade`),
     ];
   });
   return {
-    translate_arriving: [hook('nat', 'prerouting', -100), 'jump translate'],
-    translate_own: [hook('nat', 'output', -100), 'jump translate'],
+    translate_arriving: [formatChainHook('nat', 'prerouting', -100), 'jump translate'],
+    translate_own: [formatChainHook('nat', 'output', -100), 'jump translate'],
     translate: forwards.flatMap(renderTranslation),
-    translate_source: [hook('nat', 'postrouting', 99), 'ct status dnat jump lead_back'],
+    translate_source: [formatChainHook('nat', 'postrouting', 99), 'ct status dnat jump lead_back'],
     lead_back: [...new Set(masquerades)],
   };
 }

@@ -2,7 +2,7 @@ import type { NicGroup, Direction } from '../../../../api/policy/compiled-policy
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
-import { families, familyOf, hook, matchPorts, ofFamily, ruleFor, type Chains } from '../../nft-words.ts';
+import { families, familyOf, formatChainHook, matchPorts, filterByIpFamily, buildSetMatchRule, type Chains } from '../../nft-words.ts';
 import { groupChain } from './render-tiers.ts';
 
 interface Guarded extends LocalNic {
@@ -63,42 +63,42 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
   const plain = 'ether type { ip, ip6 }';
   return {
     prerouting: [
-      hook('filter', 'prerouting', -150),
-      ...ruleFor(ids(senders), (set) => `iifname ${set} goto sent`),
+      formatChainHook('filter', 'prerouting', -150),
+      ...buildSetMatchRule(ids(senders), (set) => `iifname ${set} goto sent`),
     ],
     // Even an unfiltered NIC must use its own MAC address, because its rules are looked up by that address.
     sent: [
-      ...ruleFor(
+      ...buildSetMatchRule(
         hwaddrs(senders),
         (set) => `iifname . ether saddr ${set} ether type { arp, ip, ip6 } accept`,
       ),
       'drop',
     ],
     forward: [
-      hook('filter', 'forward', -150),
-      ...ruleFor(ids(receivers), (set) => `oifname ${set} goto received`),
-      ...ruleFor(ids(senders), (set) => `iifname ${set} ${plain} meta mark set ${unjudged}`),
+      formatChainHook('filter', 'forward', -150),
+      ...buildSetMatchRule(ids(receivers), (set) => `oifname ${set} goto received`),
+      ...buildSetMatchRule(ids(senders), (set) => `iifname ${set} ${plain} meta mark set ${unjudged}`),
     ],
     received: [
       'ether type arp accept',
       'ether type != { ip, ip6 } drop',
-      ...ruleFor(
+      ...buildSetMatchRule(
         receivers.map(({ id, mark }) => `"${id}" : ${mark}`),
         (map) => `meta mark set oifname map ${map}`,
       ),
       'ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 accept',
       // A flooded frame for another NIC is dropped, because rejecting it would send a reply in that NIC's name.
-      ...ruleFor(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
+      ...buildSetMatchRule(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
       'drop',
     ],
     output: [
-      hook('filter', 'output', -150),
-      ...ruleFor(ids(receivers), (set) => `oifname ${set} goto routed`),
+      formatChainHook('filter', 'output', -150),
+      ...buildSetMatchRule(ids(receivers), (set) => `oifname ${set} goto routed`),
     ],
     // The host filters what it sends by the destination address, so that address must belong to the NIC.
     routed: [...renderRouted(receivers), 'drop'],
     // Drops frames that were never filtered, as when br_netfilter has been disabled.
-    postrouting: [hook('filter', 'postrouting', -150), `${isUnjudged} drop`],
+    postrouting: [formatChainHook('filter', 'postrouting', -150), `${isUnjudged} drop`],
   };
 }
 
@@ -106,9 +106,9 @@ function renderRouted(receivers: readonly Guarded[]): readonly string[] {
   return [
     ...['ether type arp', ...ofTheLink, ...leaseOffers].map((match) => `${match} accept`),
     ...families.flatMap((family) =>
-      ruleFor(
+      buildSetMatchRule(
         receivers.flatMap((nic) =>
-          ofFamily(family, singleAddresses(nic)).map((one) => `"${nic.id}" . ${one}`),
+          filterByIpFamily(family, singleAddresses(nic)).map((one) => `"${nic.id}" . ${one}`),
         ),
         (set) => `oifname . ${family} daddr ${set} accept`,
       ),
@@ -129,7 +129,7 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
   return {
     // The forward chain has an early priority, so that it runs before other rules read the packet mark.
     forward: [
-      hook('filter', 'forward', -290),
+      formatChainHook('filter', 'forward', -290),
       `${from} ${to} goto within`,
       // Otherwise an outside sender could impersonate any instance.
       ...subnets.map((subnet) => `iifname != "${name}" ${to} ${familyOf(subnet)} saddr ${subnet} drop`),
@@ -144,20 +144,20 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
       'goto by_port',
     ],
     input: [
-      hook('filter', 'input', -10),
+      formatChainHook('filter', 'input', -10),
       `iifname != "${name}" accept`,
       ...pass('accept', ...answers, ...ofTheLink, ...leaseRequests),
       ...pass('accept', `udp dport { 53, 67, 547 } ${own}`, `tcp dport 53 ${own}`),
       'jump by_sender',
     ],
     output: [
-      hook('filter', 'output', -10),
+      formatChainHook('filter', 'output', -10),
       // In this hook, the output interface is still that of the address before DNAT.
       `${to} goto from_host`,
       'ct status dnat goto from_host',
     ],
     from_host: [...pass('accept', ...answers, ...ofTheLink, ...leaseOffers), 'jump by_address'],
-    by_sender: ruleFor(
+    by_sender: buildSetMatchRule(
       senders.map(({ hwaddr, chain }) => `${hwaddr} : goto ${chain}`),
       (map) => `ether saddr vmap ${map}`,
     ),
@@ -193,8 +193,8 @@ function renderReceivers(
         matchPorts(protocol, targetPort ?? first, targetPort ?? last),
       );
       return (services ?? ['']).flatMap((service) =>
-        ruleFor(
-          ofFamily(family, memberAddresses),
+        buildSetMatchRule(
+          filterByIpFamily(family, memberAddresses),
           (set) => `${family} daddr ${address} ${service} ${family} saddr ${set} return`,
         ),
       );
@@ -204,7 +204,7 @@ function renderReceivers(
       ...judged,
       `meta mark & 0xff000000 != ${unjudged} goto by_address`,
       `meta mark ${unjudged} goto by_address`,
-      ...ruleFor(
+      ...buildSetMatchRule(
         receivers.map(({ mark, chain }) => `${mark} : goto ${chain}`),
         (map) => `meta mark vmap ${map}`,
       ),
@@ -212,7 +212,7 @@ function renderReceivers(
     ],
     by_address: [
       ...families.flatMap((family) =>
-        ruleFor(
+        buildSetMatchRule(
           [...chainAt]
             .filter(([one]) => familyOf(one) === family)
             .map(([one, chain]) => `${one} : goto ${chain}`),

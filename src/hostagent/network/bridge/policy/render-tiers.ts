@@ -6,7 +6,7 @@ import type {
 } from '../../../../api/policy/compiled-policy.ts';
 import type { NetworkRef } from '../../driver.ts';
 import { digestOf } from '../render-bridge.ts';
-import { families, matchPorts, ofFamily, type Chains, type Family } from '../../nft-words.ts';
+import { families, matchPorts, filterByIpFamily, type Chains, type Family } from '../../nft-words.ts';
 
 export interface RenderedTiers {
   readonly chains: Chains;
@@ -30,7 +30,7 @@ export function renderTiers(
   const references = new Map<string, string>();
   for (const [name, subnets] of policy.sets) {
     for (const family of families) {
-      const own = ofFamily(family, subnets);
+      const own = filterByIpFamily(family, subnets);
       if (own.length === 0) continue;
       const body = `type ipv${family === 'ip' ? 4 : 6}_addr; flags interval; elements = { ${own.join(', ')} }`;
       const set = `peers_${digestOf(body)}`;

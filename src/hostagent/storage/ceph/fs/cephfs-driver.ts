@@ -6,10 +6,10 @@ import { flushStep } from '../../content/flush-step.ts';
 import { waitForRelease } from '../../release-space.ts';
 import { ignoreMatchingError } from '../ceph-tools.ts';
 import type { PoolObservation, PoolRef, StorageDriver } from '../../driver.ts';
-import type { MountedTools } from '../../mounted/pool-work.ts';
+import type { MountedTools } from '../../mounted/pool-call-context.ts';
 import { volumesOf } from '../../pool-files.ts';
 import { createTreeDriver } from '../../tree-driver.ts';
-import { adaptFiles, createCephfsTrees, relinkSnapshots } from './cephfs-trees.ts';
+import { adaptPoolFilesToCephfs, createCephfsTrees, relinkSnapshots } from './cephfs-trees.ts';
 import { createPoolMounts } from './pool-mounts.ts';
 
 /** The errors of a mount whose ceph-fuse has died, or has been evicted by Ceph. */
@@ -18,7 +18,7 @@ const missing = { exists: false, volumes: [], snapshots: [], images: [], hasLeft
 
 /** A pool of directories that every member has mounted. That mount is only for management: each instance has its own. */
 export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'fileSystems'>): StorageDriver {
-  const files = adaptFiles(deps.files);
+  const files = adaptPoolFilesToCephfs(deps.files);
   const tools = { ...deps, files, trees: createCephfsTrees(files) };
   const volumes = createTreeDriver(tools);
   const { inFiles: mounted, inSnapshots, mount, unmount } = createPoolMounts(files, directory);

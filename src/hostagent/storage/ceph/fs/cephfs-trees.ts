@@ -1,9 +1,9 @@
 import { basename, dirname, join } from 'node:path';
-import { wholeDiskMs } from '../ceph-tools.ts';
+import { wholeDiskTimeoutMs } from '../ceph-tools.ts';
 import type { PoolFiles } from '../../pool-files.ts';
-import { draftPrefix, parseSnapshot } from '../../content/tree-entries.ts';
-import type { Trees } from '../../content/trees.ts';
-import { findWayToSnapshots } from './pool-mounts.ts';
+import { temporaryEntryPrefix, parseSnapshot } from '../../content/tree-entries.ts';
+import type { DirectoryTreeBackend } from '../../content/trees.ts';
+import { relativeSnapshotsPath } from './pool-mounts.ts';
 
 // The timeout of a command. Ceph keeps a killed client's capabilities for a minute, and any change to its files waits
 // meanwhile.
@@ -55,15 +55,15 @@ const relinkScript = `
 cd -- "$1" || exit
 for link in "$2"@*; do
   [ -L "$link" ] || continue
-  draft=${draftPrefix}$link
+  draft=${temporaryEntryPrefix}$link
   rm -f -- "$draft" && ln -sT -- "$3/$2/.snap/at-\${link#*@}" "$draft" && mv -T -- "$draft" "$link" || exit
 done
 `;
 
 /** Files are stored with the IDs that the instance sees. */
-export function createCephfsTrees(files: PoolFiles): Trees {
+export function createCephfsTrees(files: PoolFiles): DirectoryTreeBackend {
   const run = async (script: string, args: readonly string[], signal: AbortSignal): Promise<void> => {
-    await files.run('sh', ['-c', script, 'cephfs', ...args], signal, wholeDiskMs);
+    await files.run('sh', ['-c', script, 'cephfs', ...args], signal, wholeDiskTimeoutMs);
   };
   return {
     areCopiedAtOnce: false,
@@ -81,7 +81,7 @@ export function createCephfsTrees(files: PoolFiles): Trees {
         [
           dirname(directory),
           directory,
-          join(findWayToSnapshots(dirname(from)), basename(from), `.snap/at-${snapshot}`),
+          join(relativeSnapshotsPath(dirname(from)), basename(from), `.snap/at-${snapshot}`),
           `${base}`,
         ],
         signal,
@@ -99,11 +99,11 @@ export function createCephfsTrees(files: PoolFiles): Trees {
 }
 
 function locateWithSnapshots(volumes: string): string {
-  return join(volumes, findWayToSnapshots(volumes));
+  return join(volumes, relativeSnapshotsPath(volumes));
 }
 
 /** Adds the longer timeout that Ceph needs, and emulates the atomic exchange that CephFS lacks. */
-export function adaptFiles(files: PoolFiles): PoolFiles {
+export function adaptPoolFilesToCephfs(files: PoolFiles): PoolFiles {
   return {
     ...files,
     run: (program, args, signal, timeoutMs = answerMs) => files.run(program, args, signal, timeoutMs),
@@ -120,5 +120,5 @@ export async function relinkSnapshots(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name, findWayToSnapshots(volumes)], signal);
+  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name, relativeSnapshotsPath(volumes)], signal);
 }

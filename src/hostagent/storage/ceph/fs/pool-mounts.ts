@@ -1,7 +1,7 @@
 import { basename, dirname, join, relative } from 'node:path';
 import type { PoolRef } from '../../driver.ts';
 import type { PoolFiles } from '../../pool-files.ts';
-import { explainLogin } from '../ceph-login.ts';
+import { rethrowCephAuthError } from '../ceph-login.ts';
 import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
 
 // Each pool is mounted twice. Tenants' files are changed only through `files`, where ".snap" is an ordinary name.
@@ -40,7 +40,7 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
         const server = describe(pool.settings?.cephfs, dirname(pathOf(pool)));
         await files
           .run('sh', ['-c', mountScript, 'mount', join(directory, pool.name, mount), ...server], signal)
-          .catch((error: unknown) => explainLogin(pool.settings?.cephfs, error));
+          .catch((error: unknown) => rethrowCephAuthError(pool.settings?.cephfs, error));
       }
     },
     unmount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
@@ -50,6 +50,6 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
 }
 
 /** Returns the relative path from a pool's volumes directory to its twin in the snapshots mount. Valid on every member. */
-export function findWayToSnapshots(volumes: string): string {
+export function relativeSnapshotsPath(volumes: string): string {
   return join('../../..', snapshotsMount, relative(join(volumes, '../..'), volumes));
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { planFloor, Superseded } from '../../../../../src/consensus/store/leading/compactor.ts';
+import { planCompactionFloor, SupersededRowCounter } from '../../../../../src/consensus/store/leading/compactor.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
 import { put, remove } from '../../../../support/contracts/store-contract.ts';
@@ -39,13 +39,13 @@ describe('consensus/store/leading/compactor', () => {
   for (const { name, nowMs, want, ...special } of floors) {
     it(name, () => {
       const { history, revision } = buildState(tenWrites);
-      assert.equal(planFloor(history, revision, nowMs, { ...limits, ...special }), want);
+      assert.equal(planCompactionFloor(history, revision, nowMs, { ...limits, ...special }), want);
     });
   }
 
   it('keeps fewer revisions than the minimum if they are too large, but never none', () => {
     const { history, revision } = buildState([...tenWrites, ...tenWrites, ...tenWrites, ...tenWrites]);
-    assert.equal(planFloor(history, revision, 0, { ...limits, minRevisions: 40, maxBytes: 0 }), 8);
+    assert.equal(planCompactionFloor(history, revision, 0, { ...limits, minRevisions: 40, maxBytes: 0 }), 8);
   });
 
   const amounts = [
@@ -55,7 +55,7 @@ describe('consensus/store/leading/compactor', () => {
   ];
   for (const { name, writes, want } of amounts) {
     it(`counts as superseded ${name}`, () => {
-      const superseded = new Superseded(limits);
+      const superseded = new SupersededRowCounter(limits);
       superseded.count(buildState([...writes, put('/later', '1')]).history, writes.length, 0);
       assert.equal(superseded.read().rows, want);
     });
@@ -75,7 +75,7 @@ describe('consensus/store/leading/compactor', () => {
   ];
   for (const { name, writes, nowMs, want } of dues) {
     it(`${want ? 'sweeps' : 'waits'} with ${name}`, () => {
-      const superseded = new Superseded(limits);
+      const superseded = new SupersededRowCounter(limits);
       superseded.forget(superseded.read(), 0);
       superseded.count(buildState(writes).history, writes.length, 0);
       assert.equal(superseded.isDue(nowMs), want);
@@ -83,7 +83,7 @@ describe('consensus/store/leading/compactor', () => {
   }
 
   it('sweeps once in a new term, and counts on from what came while it swept', () => {
-    const superseded = new Superseded(limits);
+    const superseded = new SupersededRowCounter(limits);
     assert.equal(superseded.isDue(0), true);
     const begun = superseded.read();
     superseded.count(buildState(tenWrites).history, 2, 50);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { StuckNode, type NodeObservation } from '../../../../../src/consensus/store/leading/stuck-node.ts';
+import { StuckNodeDetector, type NodeObservation } from '../../../../../src/consensus/store/leading/stuck-node-detector.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
 const led: NodeObservation = {
@@ -19,7 +19,7 @@ const full: NodeObservation = { ...alone, isDiskFull: true };
 /** What is said at the end of the sights, each of which lasts 12 s in looks of one. */
 async function evaluate(sights: readonly NodeObservation[]): Promise<boolean> {
   const clock = new FakeClock();
-  const node = new StuckNode(clock);
+  const node = new StuckNodeDetector(clock);
   let isStuck = false;
   for (const sight of sights) {
     for (let second = 0; second < 12; second += 1) {
@@ -30,9 +30,9 @@ async function evaluate(sights: readonly NodeObservation[]): Promise<boolean> {
   return isStuck;
 }
 
-describe('consensus/store/leading/stuck-node', () => {
+describe('consensus/store/leading/stuck-node-detector', () => {
   it('asks for the role only where it matters', () => {
-    const node = new StuckNode(new FakeClock());
+    const node = new StuckNodeDetector(new FakeClock());
     const isSpare = (): boolean => assert.fail('asked');
     node.look({ ...deaf, isSpare });
     node.look({ ...led, isSpare });
@@ -81,7 +81,7 @@ describe('consensus/store/leading/stuck-node', () => {
 
   it('reports a stuck node once, and then checks again', async () => {
     const clock = new FakeClock();
-    const node = new StuckNode(clock);
+    const node = new StuckNodeDetector(clock);
     node.look(failing);
     await clock.advance(10_000);
     assert.notEqual(node.look(failing), undefined);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 
 import { LogTable } from '../../../../../src/consensus/store/leading/log-table.ts';
-import { Sweep } from '../../../../../src/consensus/store/leading/sweep.ts';
-import { takeOver } from '../../../../../src/consensus/store/leading/take-over.ts';
+import { CompactionSweep } from '../../../../../src/consensus/store/leading/sweep.ts';
+import { startLeaderTerm } from '../../../../../src/consensus/store/leading/start-leader-term.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
 import { SqliteDatabase } from '../../../../support/consensus/sqlite-database.ts';
@@ -26,7 +26,7 @@ class Bench {
 
   static async start(): Promise<Bench> {
     const bench = new Bench();
-    await takeOver(bench.database.connection(), bench.state, { clock: bench.#clock, leaseMs: 0 });
+    await startLeaderTerm(bench.database.connection(), bench.state, { clock: bench.#clock, leaseMs: 0 });
     return bench;
   }
 
@@ -42,7 +42,7 @@ class Bench {
   }
 
   async sweep(between: () => Promise<void> = () => Promise.resolve()): Promise<void> {
-    const sweep = new Sweep(this.log, this.state);
+    const sweep = new CompactionSweep(this.log, this.state);
     for (;;) {
       await sweep.step();
       if (!sweep.hasMore) return;
@@ -64,7 +64,7 @@ class Bench {
 
   async reload(): Promise<readonly string[]> {
     const fresh = new StoreState(() => 0);
-    await takeOver(this.database.connection(), fresh, { clock: this.#clock, leaseMs: 0 });
+    await startLeaderTerm(this.database.connection(), fresh, { clock: this.#clock, leaseMs: 0 });
     return describePasts(fresh);
   }
 }

@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { isConsensusError } from '../../../../../src/consensus/consensus-error.ts';
 import { firstPosition, LogTable } from '../../../../../src/consensus/store/leading/log-table.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
-import { Sweep } from '../../../../../src/consensus/store/leading/sweep.ts';
-import { takeOver } from '../../../../../src/consensus/store/leading/take-over.ts';
+import { CompactionSweep } from '../../../../../src/consensus/store/leading/sweep.ts';
+import { startLeaderTerm } from '../../../../../src/consensus/store/leading/start-leader-term.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 import { settle } from '../../../../support/consensus/scripted-term-log.ts';
@@ -21,7 +21,7 @@ class Bench {
   /** Starts the next term on a member with `state`, and answers its log. */
   async takeOver(state = this.state): Promise<LogTable> {
     const connection = this.database.connection();
-    const { term } = await takeOver(connection, state, { clock: this.clock, leaseMs: 0 });
+    const { term } = await startLeaderTerm(connection, state, { clock: this.clock, leaseMs: 0 });
     return new LogTable({ term, database: connection, clock: this.clock });
   }
 
@@ -38,7 +38,7 @@ class Bench {
   }
 
   async sweep(log: LogTable): Promise<void> {
-    const sweep = new Sweep(log, this.state);
+    const sweep = new CompactionSweep(log, this.state);
     do await sweep.step();
     while (sweep.hasMore);
   }
@@ -72,7 +72,7 @@ function describeState(state: StoreState): unknown {
   return { pasts, changes, floor: state.compactedRevision, revision: state.revision };
 }
 
-describe('consensus/store/leading/take-over', () => {
+describe('consensus/store/leading/start-leader-term', () => {
   it('starts the first term on an empty database', async () => {
     const bench = new Bench();
     const log = await bench.takeOver();
@@ -103,7 +103,7 @@ describe('consensus/store/leading/take-over', () => {
     const former = await bench.takeOver();
     await bench.write(former, [put('/a', '1')]);
     const successor = new StoreState(() => 0);
-    const taking = takeOver(bench.database.connection(), successor, { clock, leaseMs: 100 });
+    const taking = startLeaderTerm(bench.database.connection(), successor, { clock, leaseMs: 100 });
     await settle();
     await clock.advance(124);
     assert.equal(successor.revision, 0);
@@ -113,7 +113,7 @@ describe('consensus/store/leading/take-over', () => {
     await new LogTable({ term, database: bench.database.connection(), clock }).release();
     const successor = new StoreState(() => 0);
     assert.equal(
-      (await takeOver(bench.database.connection(), successor, { clock, leaseMs: 100 })).isReleased,
+      (await startLeaderTerm(bench.database.connection(), successor, { clock, leaseMs: 100 })).isReleased,
       true,
     );
     assert.equal(successor.revision, 1);

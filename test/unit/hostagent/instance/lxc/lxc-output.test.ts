@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseStartTicks } from '../../../../../src/hostagent/exec/process-identity.ts';
 import { parseIdMap } from '../../../../../src/hostagent/id-map.ts';
-import { parseCgroupPlaces, parseCgroupRoots } from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
+import { parseCgroupDirectories, parseCgroupRoots } from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
 import { parseCgroupControllers } from '../../../../../src/hostagent/instance/instance-host.ts';
 import { parseLxcFailure, parseLxcInfo } from '../../../../../src/hostagent/instance/lxc/lxc-output.ts';
 import { hasListener } from '../../../../../src/hostagent/instance/backend/has-listener.ts';
@@ -99,7 +99,7 @@ describe('hostagent/instance/lxc parsers', () => {
   ];
   for (const { name, mounts, process, want } of places) {
     it(`find where the cgroup of a process is: ${name}`, () => {
-      const found = parseCgroupPlaces(mounts, process, 'muster/abc/default_web');
+      const found = parseCgroupDirectories(mounts, process, 'muster/abc/default_web');
       assert.deepEqual(
         found,
         want.map((place) => `${place}/muster/abc/default_web`),

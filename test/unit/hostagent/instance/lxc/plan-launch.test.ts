@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceApplication } from '../../../../../src/api/generated/instance.ts';
 import { parseApplication } from '../../../../../src/api/instance/application.ts';
 import {
-  formatOrders,
+  formatLauncherInput,
   planLaunch,
   type Launch,
 } from '../../../../../src/hostagent/instance/lxc/application/plan-launch.ts';
@@ -57,13 +57,13 @@ describe('hostagent/instance/lxc: planLaunch', () => {
       noNewPrivileges: true,
     };
     const launch = planLaunch(image, { ...plain, application }) ?? usual;
-    const orders = formatOrders(launch, [], []).split('\0');
+    const orders = formatLauncherInput(launch, [], []).split('\0');
     for (const order of ['hwww', 'eHOSTNAME=www', 'G44', 'r', 'p']) assert(orders.includes(order), order);
   });
 
   it('drops capabilities as Docker does', () => {
     const dropped = (capabilities: InstanceApplication['capabilities']): readonly string[] =>
-      formatOrders({ ...usual, capabilities }, [], []).match(/(?<=\0c)\d+/g) ?? [];
+      formatLauncherInput({ ...usual, capabilities }, [], []).match(/(?<=\0c)\d+/g) ?? [];
     assert.deepEqual(dropped({ add: ['NET_ADMIN'] }), []);
     assert.deepEqual(dropped({ add: ['KILL'], drop: ['KILL', 'NET_RAW'] }), ['13']);
     assert.deepEqual(dropped({ add: ['ALL'], drop: ['ALL', 'SYS_ADMIN'] }), ['21']);
@@ -75,6 +75,6 @@ describe('hostagent/instance/lxc: planLaunch', () => {
     assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /has no command/);
     assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is not a signal/);
     assert.throws(() => parseApplication({ User: 0 }), /User is not a string/);
-    assert.throws(() => formatOrders({ ...usual, words: ['a\0u0'] }, [], []), /NUL/);
+    assert.throws(() => formatLauncherInput({ ...usual, words: ['a\0u0'] }, [], []), /NUL/);
   });
 });

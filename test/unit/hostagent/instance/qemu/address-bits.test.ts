@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import {
   chooseAddressBits,
-  findTooFewBits,
+  findAddressWidthProblem,
   fitHotplugMib,
 } from '../../../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
-import { describeCpu } from '../../../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
+import { formatCpuArgument } from '../../../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
 import { parseLayout } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 
 const gpu = { type: 'pci', id: 'gpu', name: 'gpu', address: '0000:01:00.0' } as const;
@@ -33,7 +33,7 @@ describe('virtual machines: physical address bits', () => {
   it('are limited under KVM, also with a baseline', () => {
     assert.deepEqual(
       (['kvm', 'tcg'] as const).map((accelerator) =>
-        describeCpu({ accelerator, baseline: 'EPYC', addressBits: 39 }),
+        formatCpuArgument({ accelerator, baseline: 'EPYC', addressBits: 39 }),
       ),
       ['EPYC,vmx=off,svm=off,enforce,host-phys-bits=on,host-phys-bits-limit=39', 'EPYC,enforce'],
     );
@@ -42,9 +42,9 @@ describe('virtual machines: physical address bits', () => {
   it('must exist on the member that resumes the VM', () => {
     for (const booted of [{ addressBits: 42 }, { hostAddressBits: 42 }]) {
       const saved = parseLayout(JSON.stringify({ ...layout, ...booted })) ?? assert.fail('no layout');
-      assert.equal(findTooFewBits(saved, 42), undefined);
+      assert.equal(findAddressWidthProblem(saved, 42), undefined);
       assert.match(
-        findTooFewBits(saved, 39) ?? '',
+        findAddressWidthProblem(saved, 39) ?? '',
         /has 39 physical address bits, and the VM booted with 42/,
       );
     }
@@ -52,7 +52,7 @@ describe('virtual machines: physical address bits', () => {
 
   it('are not compared for memory that an earlier release has saved', () =>
     assert.equal(
-      findTooFewBits(parseLayout(JSON.stringify(layout)) ?? assert.fail('no layout'), 36),
+      findAddressWidthProblem(parseLayout(JSON.stringify(layout)) ?? assert.fail('no layout'), 36),
       undefined,
     ));
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../../src/api/generated/image.ts';
 import type { InstanceSpec } from '../../../../../src/api/generated/instance.ts';
-import { expandPresent } from '../../../../../src/api/instance/expand-instance.ts';
+import { expandWithExistingProfiles } from '../../../../../src/api/instance/expand-instance.ts';
 import type { RuntimeSpec, MachineSpec } from '../../../../../src/hostagent/instance/driver.ts';
-import { keepsNicFeatures } from '../../../../../src/hostagent/instance/qemu/can-use-vhost.ts';
-import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
+import { vhostPreservesNicFeatures } from '../../../../../src/hostagent/instance/qemu/can-use-vhost.ts';
+import { assignDeviceSlots } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
 import { digestHardware } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 import { describeLaunch, type LaunchSettings } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { describeRootDrive } from '../../../../../src/hostagent/instance/qemu/root-drive.ts';
@@ -258,7 +258,7 @@ describe('the command line of a VM under KVM', () => {
 
   it('uses vhost-net only where it takes no feature from the NIC', () => {
     const kernels = ['5.15.0-9-generic', '6.1.0-37-amd64', '6.2.0', '6.12.48+deb13-amd64', '7.0'];
-    const ask = (machine: MachineSpec) => kernels.map((kernel) => keepsNicFeatures({ machine }, kernel));
+    const ask = (machine: MachineSpec) => kernels.map((kernel) => vhostPreservesNicFeatures({ machine }, kernel));
     assert.deepEqual(ask(version1), [false, false, true, true, true]);
     assert.deepEqual(ask(version2), [true, true, true, true, true]);
   });
@@ -280,7 +280,7 @@ describe('the virtual hardware of a VM', () => {
       assert.deepEqual(
         resolveMachine(
           instance,
-          expandPresent(instance, () => undefined),
+          expandWithExistingProfiles(instance, () => undefined),
           image,
         ),
         { ...version1, ...expected },
@@ -308,9 +308,9 @@ describe('the virtual hardware of a VM', () => {
     const drive = (id: string, medium: string) =>
       ({ type: 'drive', id, name: id, medium }) as RuntimeSpec['devices'][number]; // only these are read
     const windows = { ...version2, isWindows: true } as const;
-    const { drives } = assignBays(undefined, [drive('a', 'block'), drive('b', 'iso')], windows);
+    const { drives } = assignDeviceSlots(undefined, [drive('a', 'block'), drive('b', 'iso')], windows);
     assert.deepEqual(drives.slice(0, 5), ['b', '', '', '', 'a']);
     const cds = ['a', 'b', 'c', 'd', 'e'].map((id) => drive(id, 'iso'));
-    assert.throws(() => assignBays(undefined, cds, windows), /a slot for a CD: all 4 are taken/);
+    assert.throws(() => assignDeviceSlots(undefined, cds, windows), /a slot for a CD: all 4 are taken/);
   });
 });

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { findCpuBaseline } from '../../../../../src/api/placement/live-move.ts';
 import type { RuntimeSpec } from '../../../../../src/hostagent/instance/driver.ts';
 import {
-  describeCpu,
+  formatCpuArgument,
   type CpuChoice,
   type ExpandedCpu,
 } from '../../../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
@@ -62,7 +62,7 @@ describe('virtual machines: the CPU', () => {
     ['emulation', { accelerator: 'tcg' }, 'Westmere'],
   ];
   for (const [what, choice, want] of options)
-    it(`of ${what} is ${want}`, () => assert.equal(describeCpu({ accelerator: 'kvm', ...choice }), want));
+    it(`of ${what} is ${want}`, () => assert.equal(formatCpuArgument({ accelerator: 'kvm', ...choice }), want));
 
   it('is part of the command line for KVM', () => {
     const { options: jail, words } = describeLaunch(spec, [], 'kvm', { hotplugMib: 11_264 });

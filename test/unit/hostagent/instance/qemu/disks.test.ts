@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../../../src/api/generated/instance.ts';
 import { expandInstance } from '../../../../../src/api/instance/expand-instance.ts';
-import { findHostAccess, listDenied } from '../../../../../src/api/instance/host-access.ts';
-import { describeUnserved } from '../../../../../src/api/instance/machines.ts';
+import { findHostAccess, listDeniedHostAccess } from '../../../../../src/api/instance/host-access.ts';
+import { describeUnsupportedSettings } from '../../../../../src/api/instance/machines.ts';
 import type { DriveSpec } from '../../../../../src/hostagent/device/driver.ts';
-import { assignBays } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
-import { tagOf } from '../../../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
+import { assignDeviceSlots } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
+import { virtiofsTagOf } from '../../../../../src/hostagent/instance/qemu/guest/guest-mounts.ts';
 import { findChanges } from '../../../../../src/hostagent/instance/spec/spec-changes.ts';
 
 const drive = (id: string): DriveSpec => ({
@@ -43,7 +43,7 @@ function expand(one: InstanceDevice, type: 'container' | 'virtual-machine' = 'vi
   return expansion.instance;
 }
 
-const findDenied = (...given: Parameters<typeof listDenied>) => listDenied(...given).map(({ what }) => what);
+const findDenied = (...given: Parameters<typeof listDeniedHostAccess>) => listDeniedHostAccess(...given).map(({ what }) => what);
 
 describe('devices of virtual machines', () => {
   for (const [change, pulledCount] of [
@@ -63,11 +63,11 @@ describe('devices of virtual machines', () => {
 
   it('reports when all slots are taken', () => {
     const drives = Array.from({ length: 33 }, (_, index) => drive(`d${index}`));
-    assert.throws(() => assignBays(undefined, drives), /a disk: all 32 are taken/);
+    assert.throws(() => assignDeviceSlots(undefined, drives), /a disk: all 32 are taken/);
   });
 
   it('has a short, harmless tag of its own for each path', () => {
-    const tags = ['/srv/www', '/srv.www', "/it's $(here)", `/${'x'.repeat(99)}`].map(tagOf);
+    const tags = ['/srv/www', '/srv.www', "/it's $(here)", `/${'x'.repeat(99)}`].map(virtiofsTagOf);
     assert.equal(tags[0], 'muster.srv.www');
     assert.equal(new Set(tags.filter((tag) => /^[\w.-]{1,35}$/.test(tag))).size, 4);
   });
@@ -77,13 +77,13 @@ describe('devices of virtual machines', () => {
     const none = findHostAccess(undefined, { name: 'vm' });
     assert.deepEqual(findDenied(expand(nic), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
     assert.deepEqual(findDenied(expand(nic), { ...none, pci: [nic.pci.address] }), []);
-    assert.equal(describeUnserved(expand(nic)), undefined);
-    assert.match(describeUnserved(expand(nic, 'container')) ?? '', /not supported for a container/);
+    assert.equal(describeUnsupportedSettings(expand(nic)), undefined);
+    assert.match(describeUnsupportedSettings(expand(nic, 'container')) ?? '', /not supported for a container/);
   });
 
   it('refuses a proxy without nat', () => {
     const proxy = { listen: 'tcp:0.0.0.0:80', connect: 'tcp:10.0.0.2:80' };
-    assert.match(describeUnserved(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
+    assert.match(describeUnsupportedSettings(expand({ type: 'proxy', proxy })) ?? '', /it needs nat/);
   });
 
   it('gives huge pages only where they are granted', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NetworkSpec, Piece } from '../../../../../src/hostagent/network/driver.ts';
+import type { NetworkSpec, NetworkComponent } from '../../../../../src/hostagent/network/driver.ts';
 import {
   buildDnsmasqConfig,
   buildHostLine,
@@ -112,7 +112,7 @@ dhcp-range=10.5.0.1,10.5.0.254,255.255.255.0,3600
 });
 
 describe('hostagent/network/bridge/render-bridge', () => {
-  const pieceOf = (of: NetworkSpec, id: string): Piece => {
+  const pieceOf = (of: NetworkSpec, id: string): NetworkComponent => {
     const piece = renderBridge(of, '/d').find((one) => one.id === id);
     assert(piece !== undefined);
     return piece;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { RecentListings, recentMs } from '../../../../../src/hostagent/storage/block/recent-listings.ts';
-import type { Freshness } from '../../../../../src/hostagent/storage/driver.ts';
+import { PoolListingCache, listingCacheTtlMs } from '../../../../../src/hostagent/storage/block/pool-listing-cache.ts';
+import type { ListingFreshness } from '../../../../../src/hostagent/storage/driver.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
 interface Listing {
@@ -14,19 +14,19 @@ const append = (listing: Listing): Listing => ({ ...listing, text: `${listing.te
 
 function open() {
   const clock = new FakeClock();
-  const listings = new RecentListings<Listing>(clock);
+  const listings = new PoolListingCache<Listing>(clock);
   let count = 0;
   const list = (): Promise<Listing> => Promise.resolve({ mark: pool.uid, text: `listing ${(count += 1)}` });
-  const read = async (freshness: Freshness = 'recent', of = pool): Promise<string> =>
+  const read = async (freshness: ListingFreshness = 'recent', of = pool): Promise<string> =>
     (await listings.read(of, freshness, list)).text;
   return { clock, listings, read };
 }
 
-describe('hostagent/storage/block/recent-listings', () => {
+describe('hostagent/storage/block/pool-listing-cache', () => {
   it('answers with the last listing and the changes since, until that listing expires', async () => {
     const { clock, listings, read } = open();
     await read();
-    await clock.advance(recentMs - 1);
+    await clock.advance(listingCacheTtlMs - 1);
     await listings.change(pool, succeed, append);
     assert.equal(await read(), 'listing 1 changed');
     await clock.advance(1);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { planSweep } from '../../../../../src/hostagent/storage/zfs/plan-sweep.ts';
+import { planDatasetCleanup } from '../../../../../src/hostagent/storage/zfs/plan-dataset-cleanup.ts';
 
 const nowMs = 2 * 24 * 3_600_000;
 
-describe('hostagent/storage/zfs/plan-sweep', () => {
+describe('hostagent/storage/zfs/plan-dataset-cleanup', () => {
   // Path, disk and origin.
   const cases = [
     {
@@ -61,7 +61,7 @@ describe('hostagent/storage/zfs/plan-sweep', () => {
           guid: path,
         }));
       assert.deepEqual(
-        planSweep(datasets, nowMs).map((args) => args.join(' ')),
+        planDatasetCleanup(datasets, nowMs).map((args) => args.join(' ')),
         want,
       );
     });

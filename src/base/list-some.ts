@@ -1,7 +1,0 @@
-const shownMax = 4;
-
-/** Joins the first items for a message, and counts the rest. */
-export function listSome(items: readonly string[]): string {
-  const shown = items.slice(0, shownMax).join(', ');
-  return items.length > shownMax ? `${shown} and ${items.length - shownMax} more` : shown;
-}

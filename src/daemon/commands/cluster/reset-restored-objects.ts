@@ -1,0 +1,93 @@
+import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
+import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
+import type { Cluster } from '../../../api/generated/cluster.ts';
+import type { Image } from '../../../api/generated/image.ts';
+import type { Replicator } from '../../../api/generated/replicator.ts';
+import {
+  backupRestores,
+  backupSchedules,
+  cephClusters,
+  clusters,
+  images,
+  replicators,
+} from '../../../api/generated/resources.ts';
+import { musterGroup } from '../../../api/meta.ts';
+import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
+import type { BackupHeader } from '../../../backup/backup-index.ts';
+import { buildStatusAfterRestore } from '../../../backup/plan-schedule.ts';
+import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
+import { abandonOperations } from './abandon-work.ts';
+import { createObjectRewriter } from './create-object-rewriter.ts';
+
+/** Resets stale status and pending work in a restored cluster. `label` is undefined for a backup of the store alone. */
+export function resetRestoredObjects(
+  entries: readonly StoredEntry[],
+  label: BackupHeader | undefined,
+  nowMs: number,
+): readonly WriteOperation[] {
+  const revise = createObjectRewriter((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
+  return [
+    ...revise(backupSchedules, (schedule) =>
+      suspend({ ...schedule, status: buildStatusAfterRestore(schedule, label) }),
+    ),
+    ...revise(replicators, holdBack),
+    ...revise(cephClusters, doubtReport),
+    ...revise(images, forgetCopies),
+    ...revise(clusters, endRequests),
+    ...abandonOperations(revise, 'restored', nowMs),
+    // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet.
+    ...entries
+      .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
+      .map(({ key }): WriteOperation => ({ kind: 'delete', key })),
+  ];
+}
+
+/**
+ * Suspends a BackupSchedule, because its retention would delete the backups being restored from, or in a drill those of
+ * the real cluster.
+ */
+function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
+  return {
+    ...rest,
+    spec: { ...spec, suspend: true },
+    status: { ...status, running: undefined, request: spec.run },
+  };
+}
+
+/** Removes a Replicator's schedule, because the replicas in the other cluster may be newer than the restored data. */
+function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Replicator): Replicator {
+  const kept = schedule === undefined ? {} : { 'muster.dev/schedule-before-restore': schedule };
+  const annotations = { ...metadata.annotations, ...kept };
+  return {
+    ...rest,
+    metadata: { ...metadata, annotations },
+    spec,
+    status: { ...status, nextRunAt: undefined },
+  };
+}
+
+/** Marks Ceph as not answering. If Ceph has survived, the member that polls it clears the problem with its first report. */
+function doubtReport({ status, ...rest }: CephCluster): CephCluster {
+  const problem =
+    'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" creates a new one';
+  return { ...rest, status: { ...status, report: status?.report && { ...status.report, problem } } };
+}
+
+/** Clears the image's list of local copies. A host that still has its copy reports it again at once. */
+function forgetCopies(image: Image): Image {
+  return { ...image, status: { ...image.status, members: undefined } };
+}
+
+/** The keys of the tunnels go too, because a member may have been removed since the backup. */
+function endRequests({ spec, status, ...rest }: Cluster): Cluster {
+  return {
+    ...rest,
+    spec: {
+      ...spec,
+      shutdown: undefined,
+      upgrade: undefined,
+      upgradeHold: spec?.upgradeHold && { hours: spec.upgradeHold.hours },
+    },
+    status: { ...status, wireGuardPeers: undefined },
+  };
+}

@@ -1,0 +1,10 @@
+import { imageType } from '../../api/defaults.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { StoredImage } from './image-store.ts';
+
+/** Returns a message if the content is for another instance type than the Image. A bare tarball can be either, and passes. */
+export function findInstanceTypeMismatch(image: Image, { file, type }: StoredImage): string | undefined {
+  const found = file.compression === 'disk' ? 'virtual-machine' : type;
+  if (found === undefined || found === imageType(image)) return undefined;
+  return `it is for a ${found}; import it ${found === 'container' ? 'without' : 'with'} --vm (spec.type: ${found})`;
+}

@@ -1,0 +1,136 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../api/api-error.ts';
+import { configMaps } from '../../api/builtin.ts';
+import type { GitRepository } from '../../api/generated/git-repository.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
+import { listKinds, readDefinitions } from '../kinds.ts';
+import type { ApplyDeps } from './apply-objects.ts';
+import { findApprovalHold } from './find-approval-hold.ts';
+import { parseCommit } from './parse-commit.ts';
+import { sourceAnnotationPrefixOf, planCommit } from './plan-commit.ts';
+import type { LastFetchResult, EnforcedCommit, CommitRejection, RepositoryState } from './repository-state.ts';
+import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
+import { dryRunCommit } from './dry-run-commit.ts';
+
+interface TakeDeps extends ApplyDeps {
+  readonly clusterApi: ClusterApi;
+  readonly clock: Clock;
+}
+
+// A rejected commit is retried, because a missing permission or kind may appear at any time without an event.
+const retry = { firstMs: 1_000, maxMs: 300_000 };
+
+/**
+ * Makes the fetched commit the enforced one, or returns why that is not possible. A commit that is rejected or held has
+ * changed nothing.
+ */
+export async function acceptFetchedCommit(
+  deps: TakeDeps,
+  state: RepositoryState,
+  { asked, path, content, generation, syncRequest }: LastFetchResult,
+  signal: AbortSignal,
+): Promise<CommitRejection | undefined> {
+  const { repository, kept, refusal } = state;
+  if (content === undefined || isKept(kept, { asked, path, content })) return undefined;
+  const about = JSON.stringify([content.commit.id, generation, syncRequest]);
+  const before = refusal?.about === about ? refusal : undefined;
+  if (before !== undefined && deps.clock.monotonicMs() < before.retryAtMs) return before;
+
+  const next = await prepareCommit(deps.clusterApi, repository, { asked, path, content }, signal);
+  const obstacle = await tryToStore(deps, repository, next, signal);
+  if (obstacle !== undefined) {
+    const tries = (before?.tries ?? 0) + 1;
+    const waitMs = Math.min(retry.maxMs, retry.firstMs * 2 ** (tries - 1));
+    return { about, ...obstacle, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
+  }
+  // A commit that changes only other directories must not revert drift that is only to be reported.
+  const isSame = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
+  // Apply an approved commit even if its files are the same, because the approval covers the reverts that were withheld.
+  next.isApplied =
+    isSame && !(state.withheld.size > 0 && repository.spec.approvedCommit === content.commit.id);
+  state.kept = next;
+  return undefined;
+}
+
+function isKept(kept: EnforcedCommit | undefined, { asked, content }: StoredCommit): boolean {
+  return asked === kept?.stored.asked && content.commit.id === kept.stored.content.commit.id;
+}
+
+export async function prepareCommit(
+  clusterApi: ClusterApi,
+  repository: GitRepository,
+  stored: StoredCommit,
+  signal: AbortSignal,
+): Promise<EnforcedCommit> {
+  const definitions = await readDefinitions(clusterApi, signal);
+  const kinds = listKinds(definitions);
+  const plan = planCommit(repository, await parseCommit(stored.content, definitions), kinds);
+  return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
+}
+
+async function tryToStore(
+  deps: TakeDeps,
+  repository: GitRepository,
+  next: EnforcedCommit,
+  signal: AbortSignal,
+): Promise<Pick<CommitRejection, 'hold' | 'problems'> | undefined> {
+  const found = await evaluate(deps, repository, next, signal);
+  if (found.length > 0) return { problems: found };
+  const hold = await findApprovalHold(deps, repository, next, signal);
+  if (hold !== undefined) return { problems: [], hold };
+  const problems = await store(deps, repository, next, signal);
+  return problems.length > 0 ? { problems } : undefined;
+}
+
+async function evaluate(
+  deps: TakeDeps,
+  repository: GitRepository,
+  { stored, plan }: EnforcedCommit,
+  signal: AbortSignal,
+): Promise<readonly Diagnostic[]> {
+  const file = stored.path ?? '.';
+  if (plan.problems.length > 0) return plan.problems;
+  if (plan.objects.length === 0 && repository.spec.allowEmpty !== true) {
+    return [
+      {
+        file,
+        problem: 'the directory has no objects, or does not exist; set spec.allowEmpty if that is intended',
+      },
+    ];
+  }
+  return dryRunCommit(deps, plan.objects, signal);
+}
+
+async function store(
+  { clusterApi }: TakeDeps,
+  repository: GitRepository,
+  { stored, plan }: EnforcedCommit,
+  signal: AbortSignal,
+): Promise<readonly Diagnostic[]> {
+  // The inventory and the commit are stored before any object is applied, so that a new leader can resume, and knows every
+  // object that may have been created.
+  const source = { id: inventoryIdOf(repository), directory: sourceAnnotationPrefixOf(repository) };
+  const inventory = await clusterApi.get(configMaps, inventoryName(source.id), signal);
+  try {
+    await writeInventory(
+      clusterApi,
+      source,
+      inventory,
+      mergeInventories(parseInventory(inventory), plan.inventory),
+      signal,
+    );
+    await storeCommit(clusterApi, repository, stored, signal);
+    return [];
+  } catch (error) {
+    if (!isApiError(error, 'Invalid', 'RequestEntityTooLarge')) throw error;
+    return [
+      {
+        file: stored.path ?? '.',
+        problem: 'its compressed files or its list of objects exceed 1 MiB: split the directory',
+      },
+    ];
+  }
+}

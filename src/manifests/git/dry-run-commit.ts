@@ -1,0 +1,57 @@
+import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Diagnostic } from '../../documents/document-error.ts';
+import { hasSameDesiredState } from '../../runtime/commit.ts';
+import { formatKind, listKindsOfCrd } from '../kinds.ts';
+import { applyPlannedObject, findCachedApplyResult, toProblem, type ApplyDeps } from './apply-objects.ts';
+import type { PlannedObject } from './plan-commit.ts';
+
+const maxProblems = 50;
+
+/** Dry-runs every object that would be sent, and returns the problems. */
+export async function dryRunCommit(
+  deps: ApplyDeps,
+  objects: readonly PlannedObject[],
+  signal: AbortSignal,
+): Promise<readonly Diagnostic[]> {
+  const problems: Diagnostic[] = [];
+  const coming = new Set<string>();
+  const expect = (planned: PlannedObject): void => {
+    for (const thing of listBrought(planned)) coming.add(thing);
+  };
+  for (const planned of objects) {
+    const known = findCachedApplyResult(deps, planned);
+    if (known !== undefined && known.drift === undefined) continue;
+    // Skipped, because the commit itself defines its kind, so its schema does not exist yet.
+    if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
+    try {
+      const { live, result } = await applyPlannedObject(deps, planned, { isDryRun: true }, signal);
+      if (live === undefined || !hasSameDesiredState(live, result)) expect(planned);
+    } catch (error) {
+      if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
+      else problems.push(toProblem(planned, error, signal));
+    }
+    if (problems.length >= maxProblems) break;
+  }
+  return problems;
+}
+
+/** Returns what this object provides that later objects of the commit may need. */
+function listBrought({ resource: { plural }, object }: PlannedObject): readonly string[] {
+  const { namespace = '', name } = object.metadata;
+  const kinds = listKindsOfCrd(object).map((kind) => `kind ${formatKind(kind)}`);
+  const limits = ['profiles', 'limitranges'].includes(plural) ? [`limits ${namespace}`] : [];
+  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits];
+}
+
+/**
+ * Returns the objects that an API error reports as missing. The API checks for these after it has validated the object
+ * itself.
+ */
+function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: unknown): readonly string[] {
+  if (!isApiError(error)) return [];
+  const { kind = '', name = '', causes = [] } = error.status.details ?? {};
+  if (causes.some(({ reason }) => reason === limitRequiredCause)) return [`limits ${namespace}`];
+  if (error.reason !== 'NotFound') return [];
+  return [`${kind} /${name}`, `${kind} ${namespace}/${name}`];
+}

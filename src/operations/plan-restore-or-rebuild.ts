@@ -1,0 +1,138 @@
+import { hasVolumes } from '../api/capture/with-volumes.ts';
+import { restoredByAnnotation } from '../api/cluster/backup.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import type { InstanceStatusOperation } from '../api/generated/instance.ts';
+import { classifyProgress } from '../api/instance/instance-progress.ts';
+import { findPendingDiskRequests, readDiskID, type DiskOwner } from '../api/storage/disk-requests.ts';
+import { withSnapshotSettings } from '../api/storage/snapshot-settings.ts';
+import { asObject } from '../base/json-object.ts';
+import { mergeDiff } from '../runtime/commit.ts';
+import { planSnapshotWait } from './plan-snapshot.ts';
+import {
+  fail,
+  findDispatchedRequest,
+  planWaitUntilReady,
+  dispatchRequestToMember,
+  hasDisk,
+  isInstance,
+  planClaimWait,
+  readImage,
+  waitForMember,
+  type OperationFacts,
+  type Step,
+} from './step.ts';
+
+/** An annotation on an instance, with the UID of the last Operation that has restored its settings. */
+const settingsAnnotation = 'muster.dev/settings-restored-by';
+
+/** Plans the actions Restore and Rebuild. */
+export function planRestoreOrRebuild(facts: OperationFacts): Step {
+  const {
+    operation: { spec, status },
+    target,
+  } = facts;
+  if (status?.applied === true) return planWaitUntilReady(classifyProgress(target), 'the disk was replaced, but: ');
+  if (spec.request !== undefined) return followSpecRequest(facts);
+  const request = findDispatchedRequest(facts);
+  if (request?.phase === 'Done') return { kind: 'applied' };
+  if (spec.diskID !== readDiskID(target)) return fail('DiskChanged', 'another request has replaced the disk');
+  const [due] = hasDisk(target) ? Object.keys(findPendingDiskRequests(target)) : [];
+  if (due !== undefined)
+    return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
+  if (request !== undefined) return followMember(facts, request);
+  if (spec.withVolumes === undefined && hasVolumes(facts.snapshot))
+    return fail('HasVolumes', 'the snapshot has volumes; set spec.withVolumes of the Operation');
+  const wait = planClaimWait(facts);
+  if (wait !== undefined) return wait;
+  return spec.action === 'Rebuild'
+    ? beginRebuild(facts)
+    : (planSnapshotWait(facts) ??
+        planSettings(facts) ??
+        dispatchRequestToMember(facts, { action: 'Restore', diskID: spec.diskID, snapshot: spec.snapshot }));
+}
+
+/** Restores the snapshot's settings before its disk, so that the disk stays unchanged if the API rejects the settings. */
+function planSettings({ operation: { metadata, spec }, snapshot, target }: OperationFacts): Step | undefined {
+  if (spec.withSettings !== true || snapshot === undefined || !isInstance(target)) return undefined;
+  // The annotation shows that the write is done. Comparing the specs cannot, because admission may add defaults.
+  if (target.metadata.annotations?.[settingsAnnotation] === metadata.uid) return undefined;
+  const wanted = withSnapshotSettings(target, snapshot);
+  if (wanted === undefined)
+    return fail('NoSettings', 'the snapshot holds only the disk; restore it without settings');
+  if (mergeDiff(target.spec, wanted.spec) === undefined) return undefined;
+  const annotations = { ...wanted.metadata.annotations, [settingsAnnotation]: metadata.uid };
+  const patch = asObject(mergeDiff(target, { ...wanted, metadata: { ...wanted.metadata, annotations } }));
+  return { kind: 'patch', object: target, patch };
+}
+
+function beginRebuild(facts: OperationFacts): Step {
+  const {
+    operation: { spec },
+    target,
+  } = facts;
+  const formerImage = readImage(target);
+  const image = spec.image ?? formerImage;
+  if (image === undefined)
+    return fail('NoImage', 'it was created without an image; set spec.image of the Operation');
+  if (hasDisk(target)) return dispatchRequestToMember(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
+  if (awaitsOtherDisk(target)) {
+    const progress = classifyProgress(target);
+    return progress.kind === 'waiting' && progress.isStalled
+      ? planWaitUntilReady(progress)
+      : waitForMember(target, progress);
+  }
+  // The instance has no disk to erase. Its first disk will be created from the requested image.
+  return image === formerImage
+    ? { kind: 'applied' }
+    : { kind: 'patch', object: target, patch: { spec: { image } } };
+}
+
+/** Whether the instance's first disk will have data: from a rename, a copy or a backup. */
+function awaitsOtherDisk({ spec, status }: OperationFacts['target']): boolean {
+  return (
+    ('renamedFrom' in spec ? spec.renamedFrom : undefined) !== undefined ||
+    (spec.from ?? status?.recovery) !== undefined
+  );
+}
+
+function followMember({ operation, target }: OperationFacts, { image, phase }: InstanceStatusOperation): Step {
+  if (image !== undefined && image !== readImage(target))
+    return { kind: 'patch', object: target, patch: { spec: { image } } };
+  const { message = '', reason } =
+    findCondition(target.status, target.kind === 'Instance' ? 'Prepared' : 'Ready') ?? {};
+  if (phase === 'Blocked') return fail('Blocked', message);
+  // An overwrite fails instead of waiting, because the instance that uses the volume is writing data that the
+  // BackupRestore's safety snapshot lacks.
+  const isOverwrite = operation.metadata.annotations?.[restoredByAnnotation] !== undefined;
+  if (isOverwrite && phase === 'Waiting' && reason === 'InUse') return fail('InUse', message);
+  const progress = classifyProgress(target);
+  // A stall counts only once the member has seen the request, because the request may fix its cause.
+  if (phase !== undefined && isTrue(target.status, 'Stalled') && progress.kind === 'waiting')
+    return planWaitUntilReady(progress);
+  return waitForMember(target, progress);
+}
+
+/**
+ * Tracks an Operation for `spec.restore` or `spec.rebuild`. The member acts on the spec field itself, as it must below feature
+ * level 4. The field stays until the user removes it.
+ */
+function followSpecRequest({ operation: { spec }, target }: OperationFacts): Step {
+  const { rebuild, restore } = findPendingDiskRequests(target);
+  const { rebuilt, restored }: NonNullable<DiskOwner['status']> = target.status ?? {};
+  const matches = (text: string | undefined, snapshot: typeof restore): boolean =>
+    spec.action === 'Rebuild'
+      ? text === spec.request
+      : snapshot?.snapshot === spec.snapshot && (snapshot?.request ?? '') === spec.request;
+  if (matches(rebuilt, restored)) return { kind: 'applied' };
+  if (!matches(rebuild, restore))
+    return {
+      kind: 'end',
+      phase: 'Cancelled',
+      reason: 'Cancelled',
+      message: `spec.${spec.action.toLowerCase()} was changed or removed`,
+    };
+  const progress = classifyProgress(target);
+  return progress.kind === 'waiting' && progress.isStalled
+    ? { kind: 'wait', reason: 'Blocked', message: progress.message }
+    : waitForMember(target, progress);
+}
