@@ -74,7 +74,9 @@ export const admitWitnessRole: AdmissionRule = ({ kind, object, place, stored },
   if (host === undefined) throw refuse('no other member could run instances');
   const workloads = listWorkloads(view, before);
   if (workloads.length > 0)
-    throw refuse(`it is still needed by ${formatTruncatedList(workloads)}; move or delete that first`);
+    throw refuse(
+      `it is still needed by ${formatTruncatedList(workloads)}; move or delete that first, and end an evacuation with "muster cluster restore ${place.name} --action skip"`,
+    );
   // Two members must not become witnesses at once, each relying on the other.
   const key = storageKey(kind.prefix, host.metadata);
   return { conditions: [{ key, revision: store.get(key)?.revision ?? 0 }] };

@@ -31,7 +31,10 @@ export async function addMember(
     },
   );
   const expiry = token.expiresAt === '' ? 'it does not expire' : `valid until ${token.expiresAt}`;
-  if (flags.quiet !== true) console.error(`Member ${name} join token (single use, ${expiry}):`);
+  if (flags.quiet !== true)
+    console.error(
+      `Member ${name} join token (${flags.witness === true ? 'for a witness, ' : ''}single use, ${expiry}):`,
+    );
   process.stdout.write(`${encodeJoinToken(token)}\n`);
 }
 

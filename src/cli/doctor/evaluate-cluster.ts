@@ -1,6 +1,11 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
 import { withoutWitnesses } from '../../api/cluster/witness.ts';
-import { findCondition, type ObjectWithConditions, clockCondition, degradedCondition } from '../../api/conditions.ts';
+import {
+  findCondition,
+  type ObjectWithConditions,
+  clockCondition,
+  degradedCondition,
+} from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
@@ -27,7 +32,12 @@ import { evaluateEncryption } from './evaluate-encryption.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import { evaluateBackups, evaluateUpgrade, evaluateTrash, evaluateFeatureLevelHold } from './evaluate-maintenance.ts';
+import {
+  evaluateBackups,
+  evaluateUpgrade,
+  evaluateTrash,
+  evaluateFeatureLevelHold,
+} from './evaluate-maintenance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 
 export interface ClusterFacts {
@@ -113,7 +123,7 @@ function evaluateQuorum({ cluster, members }: ClusterFacts): Finding {
     return (online.length === 0 ? bad : warning)('database', message, help);
   }
   if (survives >= 1 || members.length < 3) return good('database', message);
-  const help = 'bring the offline voters back: losing one more stops all writes';
+  const help = 'bring the offline or evacuated voters back: losing one more stops all writes';
   return warning('database', message, help);
 }
 

@@ -80,6 +80,7 @@ export class LeaderLink {
   #toldReplica = false;
   /** The hub that this member is connected to because it has no replica. */
   #hubAsSpare: string | undefined;
+  #isAtEventHub = false;
   /** This voter follows through another member because its database cannot reach the leader either. */
   #isCutOff = false;
   #searchStartMs = 0;
@@ -116,7 +117,13 @@ export class LeaderLink {
       this.#reportReplica();
       this.#wake?.();
     };
-    this.#options.assignedRoles?.subscribe(review);
+    this.#options.assignedRoles?.subscribe(() => {
+      review();
+      if (this.#isAtEventHub && this.#hubAsSpare !== undefined && !this.#isEventHub(this.#hubAsSpare)) {
+        this.#hubs = [];
+        this.#connection?.close(new Error('the hub has lost its role'));
+      }
+    });
     const unsubscribe = this.#options.subscribe(review);
     this.#running = this.#run().finally(unsubscribe);
   }
@@ -327,6 +334,7 @@ export class LeaderLink {
     using subscription = follower.subscribe();
     this.#toldReplica = this.#hasReplica();
     this.#hubAsSpare = ask.isHub === true && !this.#toldReplica ? peer.name : undefined;
+    this.#isAtEventHub = this.#isEventHub(peer.name);
     const answer = await this.#askToFollow(connection, peer, ask);
     if (answer['hubs'] !== undefined) return { hubs: answer['hubs'] as readonly string[] };
     this.#successor = undefined;

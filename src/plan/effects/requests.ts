@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listCapturedVolumes } from '../../api/capture/with-volumes.ts';
 import { evaluateUpgradeHold } from '../../api/cluster/upgrade-hold.ts';
+import { isWitness } from '../../api/cluster/witness.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import {
   clusters,
@@ -40,6 +42,7 @@ export function forecastActionRequests(scenario: Scenario): void {
   follow(clusters, followUpgrade);
   follow(clusters, followUpgradeHold);
   follow(clusters, followShutdown);
+  follow(members, followWitnessRole);
   follow(clusters, forecastEncryptionChange);
 }
 
@@ -48,6 +51,14 @@ function followShutdown(scenario: Scenario, after: Cluster, before: Cluster | un
   if ([undefined, before?.spec?.shutdown?.request, before?.status?.shutdown?.request].includes(request))
     return;
   scenario.note(after, { type: 'Stop', message: 'a shutdown stops all instances of the cluster' });
+}
+
+function followWitnessRole(scenario: Scenario, after: Member, before: Member | undefined): void {
+  if (before === undefined || isWitness(before) === isWitness(after)) return;
+  const message = isWitness(after)
+    ? 'as a witness, it deletes its empty pools, its networks and its copies of images'
+    : 'it creates its pools and networks, and accepts instances';
+  scenario.note(after, { type: 'Change', message });
 }
 
 function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {

@@ -63,7 +63,7 @@ describe('membership: the roles witness and event-hub', function () {
     await assert.rejects(setRoles('n5', ['witness', 'event-hub']), /a witness runs nothing/);
   });
 
-  it('shows in the status whom each member follows', async () => {
+  it("shows in each member's status which member it receives changes from", async () => {
     for (const name of [...spares, 'n5']) await untilFollows(name);
   });
 
@@ -76,8 +76,12 @@ describe('membership: the roles witness and event-hub', function () {
     }
   });
 
-  it('follows the leader again when the only event hub fails', async () => {
+  it('follows the leader again when the only event hub loses its role, or fails', async () => {
     const [other = '', hub = ''] = spares;
+    await setRoles(hub, []);
+    await untilFollows(other);
+    await setRoles(hub, ['event-hub']);
+    await untilFollows(other, hub);
     await daemons.stop(hub);
     await untilFollows(other);
   });
