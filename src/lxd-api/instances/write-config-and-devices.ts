@@ -109,7 +109,10 @@ async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void>
 
 /** Creates the Network that Muster needs for a p2p NIC, as LXD's names none. It serves the projects with automatic grants. */
 async function providePointToPoint(call: Call, devices: ConfigAndDevices['devices']): Promise<void> {
-  if (!Object.values(devices).some(({ nictype }) => nictype === 'p2p') || !autoGrantsHostAccess(call, call.namespace))
+  if (
+    !Object.values(devices).some(({ nictype }) => nictype === 'p2p') ||
+    !autoGrantsHostAccess(call, call.namespace)
+  )
     return;
   if (call.server.listNetworks().some(({ spec }) => spec.type === 'p2p')) return;
   const granting = [...call.server.listGrantingNamespaces()];
@@ -142,11 +145,17 @@ export async function writeInstance(
 }
 
 /** Rejects `volatile.*` keys that set a MAC address, or that a restricted project forbids. Other such keys are dropped. */
-export function refuseVolatile(call: Call, given: ConfigAndDevices['config'], shown: ConfigAndDevices['config']): void {
+export function refuseVolatile(
+  call: Call,
+  given: ConfigAndDevices['config'],
+  shown: ConfigAndDevices['config'],
+): void {
   // Skip the check for lxc's request after a refresh, which repeats the source's keys. Only that request has this key.
   if ('volatile.idmap.next' in given) return;
   const changed = Object.keys(given).filter((one) => ![shown[one], ''].includes(given[one]));
   const key = changed.find((one) => /^volatile\..*\.hwaddr$/.test(one));
+  // After a refresh, Incus repeats the source's MAC addresses together with its UUID.
+  if (key !== undefined && 'volatile.uuid' in shown && changed.includes('volatile.uuid')) return;
   if (key !== undefined)
     throw new LxdError(400, `The key "${key}" cannot be set in Muster; set hwaddr on the NIC`);
   const allowed = call.server.findRestriction(call.namespace);
