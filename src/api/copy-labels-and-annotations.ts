@@ -8,7 +8,10 @@ export type LabelsAndAnnotations = Pick<ObjectMeta, 'annotations' | 'labels'>;
  * Returns the labels and annotations to copy to another cluster: all except kubectl's, and those that `marks.yaml` drops. Owner references
  * and finalizers are dropped, because they mean nothing there.
  */
-export function copyLabelsAndAnnotations({ labels = {}, annotations = {} }: LabelsAndAnnotations): Required<LabelsAndAnnotations> {
+export function copyLabelsAndAnnotations({
+  labels = {},
+  annotations = {},
+}: LabelsAndAnnotations): Required<LabelsAndAnnotations> {
   const keep = (marks: Readonly<Record<string, string>>) =>
     Object.fromEntries(
       Object.entries(marks).filter(([key]) =>

@@ -155,7 +155,13 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
 /** The overhead of Geneve with OVN's options over IPv4. Over IPv6 it is 20 bytes more. */
 export const geneveOverheadBytes = 58;
 /** A tunnel's overhead besides the outer IP header: the inner Ethernet header, plus UDP and VXLAN, or GRE with a key. */
-export const tunnelOverheadBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
+export const tunnelOverheadBytes = {
+  vxlan: 30,
+  fan: 30,
+  gre: 22,
+  standard: undefined,
+  external: undefined,
+} as const;
 /** The additional overhead of encryption: UDP, WireGuard's header and tag, and the IPv4 header inside. */
 export const wireGuardOverheadBytes = 60;
 

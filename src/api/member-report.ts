@@ -22,7 +22,10 @@ interface Named {
 }
 
 /** Returns a digest of all that a member's report may depend on. The other members' entries and the conditions are not part of it. */
-export function hashReportInputs({ kind, metadata, status }: ObjectWithMemberReports, member: string): string {
+export function hashReportInputs(
+  { kind, metadata, status }: ObjectWithMemberReports,
+  member: string,
+): string {
   const { uid, generation, deletionTimestamp } = metadata;
   // An acknowledgement names its revision, so it holds for any version of the same forward.
   if (kind === 'NetworkForward') return uid ?? '';
@@ -32,7 +35,10 @@ export function hashReportInputs({ kind, metadata, status }: ObjectWithMemberRep
 }
 
 /** Returns the object with these members' entries replaced. A report cannot name another member than its sender. */
-export function withMemberStatusEntries<T extends ObjectWithMemberReports>(object: T, entries: ReadonlyMap<string, unknown>): T {
+export function withMemberStatusEntries<T extends ObjectWithMemberReports>(
+  object: T,
+  entries: ReadonlyMap<string, unknown>,
+): T {
   const status = asObject(object.status);
   if (object.kind === 'NetworkForward') {
     const acknowledged = { ...asObject(status['acknowledged']), ...Object.fromEntries(entries) };

@@ -6,7 +6,10 @@ import { readDiskID } from './storage/disk-requests.ts';
 
 export type OperationRequest = Omit<OperationSpec, 'diskID' | 'of'>;
 
-export function buildTargetReference({ spec, metadata: { name } }: Instance | StorageVolume): OperationSpec['of'] {
+export function buildTargetReference({
+  spec,
+  metadata: { name },
+}: Instance | StorageVolume): OperationSpec['of'] {
   return { kind: 'pool' in spec ? 'StorageVolume' : 'Instance', name };
 }
 

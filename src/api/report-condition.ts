@@ -58,7 +58,11 @@ export function recheckStalledMs(
 }
 
 /** Whether this generation is already `Stalled`, or has been `Reconciling` for long enough. */
-function hasLasted({ conditions }: StatusWithConditions, generation: number | undefined, nowMs: number): boolean {
+function hasLasted(
+  { conditions }: StatusWithConditions,
+  generation: number | undefined,
+  nowMs: number,
+): boolean {
   const known = conditions?.find((one) => isOutlook(one) && one.observedGeneration === generation);
   if (known === undefined) return false;
   return known.type === 'Stalled' || nowMs - Date.parse(known.lastTransitionTime) >= stalledAfterMs;

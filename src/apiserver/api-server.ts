@@ -373,7 +373,10 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
     seals: createStringCipher(tokenKeys, clock),
     authenticate: withLinkAuthentication(
       links,
-      withTrustedCertificates({ store, clock, identities }, createCertificateAuthenticator({ ...deps, identities })),
+      withTrustedCertificates(
+        { store, clock, identities },
+        createCertificateAuthenticator({ ...deps, identities }),
+      ),
     ),
     authenticateToken: createTokenAuthenticator(tokens, [oidc]),
   };

@@ -47,7 +47,10 @@ export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authentic
 export type PlanRequestHandler = (deps: DispatchDeps, exchange: Exchange, user: User) => Promise<object>;
 
 /** Undefined means that the handler has written the response itself. */
-export async function handleRequest(exchange: Exchange, deps: RequestDeps): Promise<HttpResponse | undefined> {
+export async function handleRequest(
+  exchange: Exchange,
+  deps: RequestDeps,
+): Promise<HttpResponse | undefined> {
   const { info } = exchange;
   if (info === undefined) return unknownPathResponse;
   const lxd = isLxdPath(info.path) ? deps.findLxd() : undefined;

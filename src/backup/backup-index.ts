@@ -90,7 +90,10 @@ export function nameSubject({ kind, namespace, name }: Omit<BackupSubject, 'uid'
 }
 
 /** Returns the file name of a disk or image in a restic snapshot. */
-export function nameResticFile({ kind, namespace, name }: Omit<BackupSubject, 'uid'>, ending = '.tar'): string {
+export function nameResticFile(
+  { kind, namespace, name }: Omit<BackupSubject, 'uid'>,
+  ending = '.tar',
+): string {
   return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : ending}`;
 }
 

@@ -25,7 +25,11 @@ export interface BackupWriter {
   readonly isConcurrent: boolean;
   saveStore(archive: Buffer, transfer: SaveProgressOptions): Promise<StoredFile>;
   /** Saves the content of an instance, volume or image. `snapshot` is undefined for an image. */
-  saveItem(subject: BackupSubject, snapshot: Snapshot | undefined, transfer: SaveProgressOptions): Promise<SavedContent>;
+  saveItem(
+    subject: BackupSubject,
+    snapshot: Snapshot | undefined,
+    transfer: SaveProgressOptions,
+  ): Promise<SavedContent>;
 }
 
 /** A problem that does not fail the backup of a disk. */
@@ -54,7 +58,11 @@ export interface DiskBackupStatusLine {
 }
 
 export function createFullWriter(deps: ContentDeps, directory: BackupDirectory): BackupWriter {
-  async function save(file: string, chunks: Chunks, { signal, onProgress }: SaveProgressOptions): Promise<StoredFile> {
+  async function save(
+    file: string,
+    chunks: Chunks,
+    { signal, onProgress }: SaveProgressOptions,
+  ): Promise<StoredFile> {
     const stored = await directory.write(file, watch(chunks, onProgress), signal);
     await directory.check(stored, signal, onProgress);
     return stored;
@@ -112,9 +120,11 @@ async function askMemberToSend(
 ): Promise<SavedContent | undefined> {
   const member = status?.member ?? '';
   const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
-  const response = await sendContent(await requireMemberEndpoint(deps, member, signal), request, signal).catch(
-    ignoreReasons('Conflict'),
-  );
+  const response = await sendContent(
+    await requireMemberEndpoint(deps, member, signal),
+    request,
+    signal,
+  ).catch(ignoreReasons('Conflict'));
   if (response === undefined) return undefined;
   try {
     for await (const line of createInterface({ input: response, signal })) {

@@ -68,7 +68,10 @@ export function chooseBackup(labels: readonly BackupHeader[], id: string | undef
 }
 
 /** Returns the other backups of the same schedule and cluster. No other backup is ever removed. */
-export function listBackupsOfSameSchedule(labels: readonly BackupHeader[], own: BackupHeader): readonly BackupHeader[] {
+export function listBackupsOfSameSchedule(
+  labels: readonly BackupHeader[],
+  own: BackupHeader,
+): readonly BackupHeader[] {
   return labels.filter(
     ({ id, clusterId, schedule }) =>
       id !== own.id && clusterId === own.clusterId && schedule === own.schedule,

@@ -62,7 +62,9 @@ function select(
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   const attached = new Set(
     instances.flatMap((one) => {
-      const { devices } = expandWithExistingProfiles(one, (name) => profilesByKey.get(keyInNamespaceOf(one, name)));
+      const { devices } = expandWithExistingProfiles(one, (name) =>
+        profilesByKey.get(keyInNamespaceOf(one, name)),
+      );
       return [...devices.values()].map(({ disk }) => keyInNamespaceOf(one, disk?.volume ?? ''));
     }),
   );
@@ -83,7 +85,10 @@ export function isDiskAlreadyDeleted({
   return deletionTimestamp !== undefined && own !== undefined && !finalizers.includes(own);
 }
 
-function describe(kind: BackupSubject['kind'], { metadata }: Image | Instance | StorageVolume): BackupSubject {
+function describe(
+  kind: BackupSubject['kind'],
+  { metadata }: Image | Instance | StorageVolume,
+): BackupSubject {
   const { namespace = defaultNamespace, name, uid = '' } = metadata;
   return { kind, namespace, name, uid };
 }

@@ -9,7 +9,10 @@ export interface DigestAndSize {
 }
 
 /** Passes the chunks on, and computes their digest and size. */
-export function measureDigestAndSize(source: Chunks, onProgress?: (sizeBytes: number) => void): DigestAndSize {
+export function measureDigestAndSize(
+  source: Chunks,
+  onProgress?: (sizeBytes: number) => void,
+): DigestAndSize {
   const hash = createHash('sha256');
   let sizeBytes = 0;
   async function* read(): Chunks {

@@ -71,7 +71,10 @@ export function buildStatusAfterRun(
     index,
     lock,
   } = outcome;
-  const missing = [...(lock instanceof Error ? [`its lock: ${lock.message}`] : []), ...listMissingBackupItems(index)];
+  const missing = [
+    ...(lock instanceof Error ? [`its lock: ${lock.message}`] : []),
+    ...listMissingBackupItems(index),
+  ];
   // The date is about the newest backup too, so it goes if that one is not locked.
   status.lockedUntil = lock instanceof Error ? undefined : lock?.lockedUntil;
   if (!(lock instanceof Error)) status.versionList = lock && { ...lock.versionList, to: lock.to };

@@ -16,7 +16,12 @@ import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { backupHeaderFormats, type BackupHeader } from './backup-index.ts';
 import { nameBackup } from './catalog.ts';
-import { type LockRequest, type LockStatus, lockBackups, requireVersionedStore } from './lock/lock-backups.ts';
+import {
+  type LockRequest,
+  type LockStatus,
+  lockBackups,
+  requireVersionedStore,
+} from './lock/lock-backups.ts';
 import { openBackupDestination, type DestinationDeps } from './open-backup-destination.ts';
 import { chooseFormat, planSchedule, buildStatusAfterRun, type FinishedRun } from './plan-schedule.ts';
 import { runBackup } from './run-backup.ts';
@@ -89,7 +94,13 @@ async function reconcile(
     signal.throwIfAborted();
     return { failure: sanitizeAndTruncateLine(describeError(error), 1_000) };
   });
-  await report(deps, name, (current) => buildStatusAfterRun(current, running, outcome, clock.now()), running, signal);
+  await report(
+    deps,
+    name,
+    (current) => buildStatusAfterRun(current, running, outcome, clock.now()),
+    running,
+    signal,
+  );
   return { recheckMs: 0 };
 }
 

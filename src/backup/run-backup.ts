@@ -14,7 +14,12 @@ import { createFullWriter, createIncrementalWriter, type DiskWarning } from './b
 import { listBackups, listBackupsOfSameSchedule } from './catalog.ts';
 import { chooseRepository } from './restic/choose-repository.ts';
 import { findRestic } from './restic/launch-restic.ts';
-import { isRepositoryName, Repository, type RepositoryLocation, type ResticOperationOptions } from './restic/repository.ts';
+import {
+  isRepositoryName,
+  Repository,
+  type RepositoryLocation,
+  type ResticOperationOptions,
+} from './restic/repository.ts';
 import { listExpired } from './retention.ts';
 import { listImageSnapshots, listSavedImages } from './shared-images.ts';
 import { takeBackup, type BackupRequest, type TakenBackup, type TakeBackupDeps } from './take-backup.ts';

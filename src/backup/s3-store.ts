@@ -52,8 +52,11 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
   }
   async function open(path: string, query: VersionQuery, signal: AbortSignal, range?: ByteRange) {
     const key = root + path;
-    if (range !== undefined) return withS3Retries(() => readRange(connect(signal), key, range, query), signal);
-    return (await withS3Retries(() => connect(signal).getObjectResponse(key, query), signal))?.body ?? undefined;
+    if (range !== undefined)
+      return withS3Retries(() => readRange(connect(signal), key, range, query), signal);
+    return (
+      (await withS3Retries(() => connect(signal).getObjectResponse(key, query), signal))?.body ?? undefined
+    );
   }
   return {
     versions: {

@@ -18,7 +18,12 @@ import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
 import { groupSubjects, type Group, interleaveByNamespace } from './capture/group-subjects.ts';
-import { isDiskAlreadyDeleted, listItemsToBackUp, type Selection, type ItemToBackUp } from './list-items-to-back-up.ts';
+import {
+  isDiskAlreadyDeleted,
+  listItemsToBackUp,
+  type Selection,
+  type ItemToBackUp,
+} from './list-items-to-back-up.ts';
 import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
@@ -78,7 +83,12 @@ export async function takeBackup(
     until,
   );
   const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
-    saveGroups(deps, order, { groups: interleaveByNamespace(groupSubjects(wanted, objects)), progress }, until),
+    saveGroups(
+      deps,
+      order,
+      { groups: interleaveByNamespace(groupSubjects(wanted, objects)), progress },
+      until,
+    ),
   );
   // Other members upload the disks, so this member saves the images meanwhile. Images report progress only after the disks.
   let report: BackupRequest['report'] = () => Promise.resolve();
@@ -92,7 +102,8 @@ export async function takeBackup(
   until.throwIfAborted();
   const [store] = await savingStore;
   const ranks = new Map(wanted.map(({ uid }, rank) => [uid, rank]));
-  const byRank = (a: ItemToBackUp, b: ItemToBackUp): number => (ranks.get(a.uid) ?? 0) - (ranks.get(b.uid) ?? 0);
+  const byRank = (a: ItemToBackUp, b: ItemToBackUp): number =>
+    (ranks.get(a.uid) ?? 0) - (ranks.get(b.uid) ?? 0);
   return { store, items: progress.items.toSorted(byRank), missing: progress.missing.toSorted(byRank) };
 }
 

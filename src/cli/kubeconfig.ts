@@ -11,7 +11,10 @@ import { fetchAuthorities } from '../membership/client/fetch-authorities.ts';
 import { readKubeconfigDocument } from '../membership/client/read-kubeconfig-document.ts';
 import { formatYaml } from './shared/yaml.ts';
 import { withMemberContexts, type KubeconfigFile } from '../membership/client/member-contexts.ts';
-import { renewedCaConfigMapRef, readRenewedCaCertificate } from '../membership/client/authority-certificate.ts';
+import {
+  renewedCaConfigMapRef,
+  readRenewedCaCertificate,
+} from '../membership/client/authority-certificate.ts';
 import { withAuthorities, type KubeconfigWithCas } from '../membership/client/kubeconfig-authorities.ts';
 import { withCluster, type ClusterConnection } from './shared/cluster-connection.ts';
 import { findKubeconfigFiles } from './shared/kubeconfig-files.ts';
@@ -84,7 +87,10 @@ async function trustRenewed<T extends KubeconfigWithCas>(
   caPem: string,
 ): Promise<T | undefined> {
   try {
-    const clusterPem = readRenewedCaCertificate(await clusterApi.get(configMaps, renewedCaConfigMapRef, signal), caPem);
+    const clusterPem = readRenewedCaCertificate(
+      await clusterApi.get(configMaps, renewedCaConfigMapRef, signal),
+      caPem,
+    );
     return clusterPem === undefined
       ? undefined
       : withAuthorities(file, { clusterPems: [clusterPem], keepsOthers: true });

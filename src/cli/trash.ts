@@ -198,7 +198,9 @@ async function chooseItem(
     const present = await listInstancesOrVolumes(connection, wanted);
     const relate = (item: TrashItem) => {
       const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
-      return item.spec.of.kind === wanted.kind ? matchRecordedIdentity(record, wanted.name, present) : undefined;
+      return item.spec.of.kind === wanted.kind
+        ? matchRecordedIdentity(record, wanted.name, present)
+        : undefined;
     };
     const item =
       own.find((one) => relate(one) === 'own') ??

@@ -30,7 +30,9 @@ export function createClient(kubeConfig: KubeConfig = loadKubeConfig()): Client 
     resource: Resource<T>,
     options: WatchOptions = {},
   ): Observable<Change<T>> {
-    return listAndWatch(send, resource, scope(options, home)).pipe(filter((event) => event.type !== 'SYNCED'));
+    return listAndWatch(send, resource, scope(options, home)).pipe(
+      filter((event) => event.type !== 'SYNCED'),
+    );
   }
 
   async function apply<T extends KubernetesObject>(

@@ -1,6 +1,11 @@
 import { isApiError } from '../api/api-error.ts';
 import { images, networkForwards, networks, networkZones, storagePools } from '../api/generated/resources.ts';
-import { hashReportInputs, withMemberStatusEntries, type MemberReport, type ObjectWithMemberReports } from '../api/member-report.ts';
+import {
+  hashReportInputs,
+  withMemberStatusEntries,
+  type MemberReport,
+  type ObjectWithMemberReports,
+} from '../api/member-report.ts';
 import { agentComponent } from '../api/names.ts';
 import { formatKey, type ObjectName, type Resource } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -86,9 +91,14 @@ async function write(
 ): Promise<ReadonlySet<MemberReport>> {
   for (let attempt = 1; ; attempt += 1) {
     const stored = await clusterApi.get(resource, place, signal);
-    const current = [...reports].filter(([member, { basis }]) => stored && basis === hashReportInputs(stored, member));
+    const current = [...reports].filter(
+      ([member, { basis }]) => stored && basis === hashReportInputs(stored, member),
+    );
     if (stored === undefined || current.length === 0) return new Set();
-    const draft = withMemberStatusEntries(stored, new Map(current.map(([member, { entry }]) => [member, entry])));
+    const draft = withMemberStatusEntries(
+      stored,
+      new Map(current.map(([member, { entry }]) => [member, entry])),
+    );
     try {
       await commit(clusterApi, { resource, stored, draft, fieldManager: agentComponent }, signal);
       return new Set(current.map(([, report]) => report));

@@ -12,8 +12,18 @@ import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api
 import type { Clock } from '../base/clock.ts';
 import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';
-import { healthyConditionStep, readyConditionStep, redundantConditionStep } from '../reconcilers/ceph/health.ts';
-import { teardownStep, createCephKeysStep, listDeletionBlockers, type TeardownDeps, type CephKeysDeps } from '../reconcilers/ceph/life.ts';
+import {
+  healthyConditionStep,
+  readyConditionStep,
+  redundantConditionStep,
+} from '../reconcilers/ceph/health.ts';
+import {
+  teardownStep,
+  createCephKeysStep,
+  listDeletionBlockers,
+  type TeardownDeps,
+  type CephKeysDeps,
+} from '../reconcilers/ceph/life.ts';
 import { chooseMonitorsStep } from '../reconcilers/ceph/monitors.ts';
 import { rollingRestartStep } from '../reconcilers/ceph/restarts.ts';
 import { inUse, inUseProtectionStep } from '../reconcilers/in-use.ts';
@@ -41,7 +51,14 @@ export function createCephClusterController(
     for (const pool of storagePools.list().filter(usesManagedCeph)) await resetPool(clusterApi, pool, signal);
   };
   const deps = { ...view, ...listDeletionBlockers(view), ...reconcileKeys(clusterApi), resetPools };
-  const running = [createCephKeysStep, chooseMonitorsStep, rollingRestartStep, inUse, redundantConditionStep, healthyConditionStep];
+  const running = [
+    createCephKeysStep,
+    chooseMonitorsStep,
+    rollingRestartStep,
+    inUse,
+    redundantConditionStep,
+    healthyConditionStep,
+  ];
   return createController<CephCluster, CephDeps & TeardownDeps & CephKeysDeps>(
     {
       resource: cephClusters,
@@ -77,7 +94,10 @@ export function createCephDiskController(informers: ControllerInformers, tools: 
       statusSteps: [diskReady],
       deletionSteps: [diskReady],
       depsFor: () => deps,
-      alsoOn: [...onMembers(informers, informer, clock), enqueueOnChange(informers.cephClusters, informer, clock)],
+      alsoOn: [
+        ...onMembers(informers, informer, clock),
+        enqueueOnChange(informers.cephClusters, informer, clock),
+      ],
     },
     tools,
   );

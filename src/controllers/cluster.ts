@@ -80,7 +80,13 @@ export function createClusterController(
     {
       resource,
       informer: clusters,
-      statusSteps: [wireGuardPeers, membershipStatusStep, featureLevelStep, caRotation, certificateExpiryStep],
+      statusSteps: [
+        wireGuardPeers,
+        membershipStatusStep,
+        featureLevelStep,
+        caRotation,
+        certificateExpiryStep,
+      ],
       deletionSteps: [membershipStatusStep],
       depsFor: () => deps,
       alsoOn: [

@@ -27,7 +27,9 @@ export function createDisruptionBudgetController(
             indexes.budgetsByNamespace
               .of(parseKey(change.key).namespace ?? '')
               .filter(({ spec }) =>
-                oldAndNewObjects(change).some(({ metadata }) => selects(spec.selector, metadata.labels ?? {})),
+                oldAndNewObjects(change).some(({ metadata }) =>
+                  selects(spec.selector, metadata.labels ?? {}),
+                ),
               )
               .map(keyOf),
           { quietMs, clock: tools.clock },

@@ -5,7 +5,10 @@ import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
-import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import {
+  pruneRemovedMembersStep,
+  type PruneRemovedMembersDeps,
+} from '../reconcilers/prune-removed-members-step.ts';
 import { expiry, hasExpired, type ExpiryDeps } from '../reconcilers/image/expiry.ts';
 import { chooseImportMemberStep, type ImporterDeps } from '../reconcilers/image/importer.ts';
 import { ready } from '../reconcilers/image/ready.ts';

@@ -11,7 +11,11 @@ import { formatKey, keyInNamespaceOf, keyOf, parseKey } from '../api/resource.ts
 import type { Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
-import { deletionStatusStep, findStatusDeferralMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
+import {
+  deletionStatusStep,
+  findStatusDeferralMs,
+  type DeletionDeps,
+} from '../reconcilers/instance/deletion.ts';
 import { networksOf, poolsOf } from '../reconcilers/instance/devices.ts';
 import { finalizer, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
@@ -21,7 +25,12 @@ import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
 import { unpinFromRemovedMemberStep } from '../reconcilers/instance/unpin.ts';
 import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
 import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
-import { findReferenceProblem, resolveReferencesStep, type Lookup, type ResolveReferencesDeps } from '../reconcilers/instance/resolved.ts';
+import {
+  findReferenceProblem,
+  resolveReferencesStep,
+  type Lookup,
+  type ResolveReferencesDeps,
+} from '../reconcilers/instance/resolved.ts';
 import { withMoveProgress } from '../reconcilers/move/describe.ts';
 import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
@@ -31,7 +40,13 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { listVolumesCopiedOnMove } from './views/carried-volumes.ts';
 import { enqueueOnCapacityChange } from './views/enqueue-on-capacity-change.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
-import { isInSameNamespace, enqueueOnMemberAvailability, enqueueOnChange, enqueueWhenUnblocked, debounceMs } from './views/wakers.ts';
+import {
+  isInSameNamespace,
+  enqueueOnMemberAvailability,
+  enqueueOnChange,
+  enqueueWhenUnblocked,
+  debounceMs,
+} from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
@@ -54,7 +69,13 @@ export function createInstanceController(world: World, tools: ControllerTools): 
       informer: instances,
       isWrittenInBulk: true,
       metadataSteps: [finalizer, unpinFromRemovedMemberStep],
-      statusSteps: [move, resolveReferencesStep, placeRenameTargetStep, withMoveProgress(placement), retryMove],
+      statusSteps: [
+        move,
+        resolveReferencesStep,
+        placeRenameTargetStep,
+        withMoveProgress(placement),
+        retryMove,
+      ],
       deletionSteps: [deletionStatusStep],
       putOffStatusMs: ({ metadata }) => findStatusDeferralMs(metadata, clock.now()),
       depsFor: (stored) => buildInstanceDeps(stored, world, clock),
@@ -100,7 +121,10 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           waits: (instance) => mayGoOn(instance) || instance.status?.move?.volumes !== undefined,
         }),
         enqueueWhenUnblocked(placementGroups, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),
-        enqueueWhenUnblocked(informers.restrictions, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),
+        enqueueWhenUnblocked(informers.restrictions, instances, clock, {
+          when: hasSpecChanged,
+          waits: mayGoOn,
+        }),
         enqueueWhenUnblocked(clusterGroups, instances, clock, { when: affectsDependents, waits: mayGoOn }),
         // Running instances need no requeue: their members check the cluster's grants themselves.
         enqueueWhenUnblocked(clusters, instances, clock, { when: hasSpecChanged, waits: mayGoOn }),

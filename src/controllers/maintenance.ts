@@ -4,7 +4,11 @@ import { instances as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
 import { PassReservations, type InstancePlanEntry } from '../reconcilers/maintenance/plan.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
-import { evaluateRebalanceDelay, planRebalance, type RebalanceDeps } from '../reconcilers/maintenance/rebalance.ts';
+import {
+  evaluateRebalanceDelay,
+  planRebalance,
+  type RebalanceDeps,
+} from '../reconcilers/maintenance/rebalance.ts';
 import { planEvacuationCleanup } from '../reconcilers/maintenance/return.ts';
 import { debouncedKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
@@ -83,7 +87,12 @@ export function createMaintenanceController(world: World, tools: ControllerTools
       evacuations,
       window,
     ),
-    debouncedKeys(instances, (change) => listAffectedMaintenanceMembers(change).length > 0, evacuations, window),
+    debouncedKeys(
+      instances,
+      (change) => listAffectedMaintenanceMembers(change).length > 0,
+      evacuations,
+      window,
+    ),
     debouncedKeys(disruptionBudgets, () => true, evacuations, window),
     debouncedKeys(clusters, hasSpecChanged, () => ['balance'], window),
     periodicKeys(() => ['evacuations', 'balance'], lookEveryMs, clock),

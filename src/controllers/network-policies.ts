@@ -65,7 +65,9 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         depsFor: (forward) => depsFor(forward, world),
         summarize: (_stored, _draft, unsettled) => unsettled,
         alsoOn: [
-          enqueueOnChange(networks, forwards, clock, { concerns: ({ spec }, { key }) => spec.network === key }),
+          enqueueOnChange(networks, forwards, clock, {
+            concerns: ({ spec }, { key }) => spec.network === key,
+          }),
           enqueueOnChange(networks, forwards, clock, { when: holdsOtherAddresses }),
           enqueueOnChange(members, forwards, clock, { when: isOtherMember }),
           enqueueOnChange(clusters, forwards, clock, { when: hasSpecChanged }),
@@ -73,7 +75,9 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
             when: isOtherTarget,
             concerns: (forward, change) =>
               isInSameNamespace(forward, change) &&
-              oldAndNewObjects(change).some(({ metadata }) => mayTarget(forward, metadata.name, metadata.labels)),
+              oldAndNewObjects(change).some(({ metadata }) =>
+                mayTarget(forward, metadata.name, metadata.labels),
+              ),
           }),
           enqueueOnChange(networkPorts, forwards, clock, {
             concerns: (forward, change) =>
@@ -152,10 +156,16 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
 }
 
 const isOtherTarget = createChangePredicate((one: Instance) =>
-  isServing(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : mayHaveOpenConnections(one),
+  isServing(one)
+    ? [one.metadata.labels, one.status?.member, one.status?.addresses]
+    : mayHaveOpenConnections(one),
 );
 const holdsOtherAddresses = createChangePredicate(({ metadata, status }: Network) => [
   ...[metadata.uid, metadata.generation],
   ...[status?.ipv4Address, status?.ipv6Address, status?.ovn],
 ]);
-const isOtherMember = createChangePredicate((one: Member) => [one.metadata.uid, one.metadata.generation, isOnline(one)]);
+const isOtherMember = createChangePredicate((one: Member) => [
+  one.metadata.uid,
+  one.metadata.generation,
+  isOnline(one),
+]);

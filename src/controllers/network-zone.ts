@@ -2,7 +2,10 @@ import type { NetworkZone } from '../api/generated/network-zone.ts';
 import { networkZones as resource } from '../api/generated/resources.ts';
 import { buildZoneContent } from '../api/network/zone-records.ts';
 import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
-import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import {
+  pruneRemovedMembersStep,
+  type PruneRemovedMembersDeps,
+} from '../reconcilers/prune-removed-members-step.ts';
 import { zoneSerialStep, type ZoneSerialDeps } from '../reconcilers/networkzone/published.ts';
 import { changedDnsZoneKeys } from '../runtime/changed-dns-zone-keys.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';

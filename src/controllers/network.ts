@@ -8,7 +8,10 @@ import { clusterName } from '../api/names.ts';
 import { keyOfNetworkAcl, networkListsAcl } from '../api/policy/compile-policy.ts';
 import { isOverlayBridge, spansMembers } from '../api/network/network.ts';
 import { lacksParent } from '../api/network/parent-network.ts';
-import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import {
+  pruneRemovedMembersStep,
+  type PruneRemovedMembersDeps,
+} from '../reconcilers/prune-removed-members-step.ts';
 import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { subnetAllocationStep, type AllocationDeps } from '../reconcilers/network/allocation.ts';
 import { encryptionStatusStep, type EncryptionStatusDeps } from '../reconcilers/network/encryption.ts';
@@ -25,7 +28,12 @@ import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { hasNetworkTopologyChanged } from './views/network-changes.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
-import { enqueueOnMemberAvailability, enqueueOnChange, enqueueOnUsedByChange, enqueueWhenUnblocked } from './views/wakers.ts';
+import {
+  enqueueOnMemberAvailability,
+  enqueueOnChange,
+  enqueueOnUsedByChange,
+  enqueueWhenUnblocked,
+} from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { withDnsmasqGrantCheck, type DnsmasqGrantDeps } from '../reconcilers/network/granted.ts';
 
@@ -100,7 +108,10 @@ export function createNetworkController(world: World, tools: ControllerTools): C
           when: (change) => hasNetworkTopologyChanged(change) || isSubnetChange(change),
         }),
         enqueueOnChange(members, networks, clock, { when: isOtherAddress, concerns: isOverlayBridge }),
-        enqueueWhenUnblocked(networkPorts, networks, clock, { when: hasSpecChanged, waits: lacksNodeAddress }),
+        enqueueWhenUnblocked(networkPorts, networks, clock, {
+          when: hasSpecChanged,
+          waits: lacksNodeAddress,
+        }),
       ],
     },
     tools,

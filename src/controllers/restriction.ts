@@ -56,7 +56,8 @@ export function createRestrictionController(
         on(forwards),
         on(
           storageVolumes,
-          (change) => hasSpecChanged(change) || change.before?.status?.member !== change.after?.status?.member,
+          (change) =>
+            hasSpecChanged(change) || change.before?.status?.member !== change.after?.status?.member,
         ),
         enqueueOnChange(members, restrictions, clock, { when: hasSpecChanged }),
       ],

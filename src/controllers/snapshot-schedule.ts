@@ -6,7 +6,11 @@ import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { keyOf } from '../api/resource.ts';
 import { nowUpperBound } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
-import { buildScheduledSnapshot, findSnapshotDueTime, type ScheduledSnapshotSource } from '../reconcilers/snapshot/due.ts';
+import {
+  buildScheduledSnapshot,
+  findSnapshotDueTime,
+  type ScheduledSnapshotSource,
+} from '../reconcilers/snapshot/due.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';

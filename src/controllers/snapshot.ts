@@ -10,7 +10,11 @@ import { cleanUpAbandonedImportStep } from '../reconcilers/snapshot/abandoned.ts
 import { expiry } from '../reconcilers/snapshot/expiry.ts';
 import { ownerAndFinalizerStep } from '../reconcilers/snapshot/held.ts';
 import { followMovedSourceStep, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
-import { type VolumeSnapshotsDeps, deleteVolumeSnapshotsStep, createVolumeSnapshotsStep } from '../reconcilers/snapshot/create-volume-snapshots-step.ts';
+import {
+  type VolumeSnapshotsDeps,
+  deleteVolumeSnapshotsStep,
+  createVolumeSnapshotsStep,
+} from '../reconcilers/snapshot/create-volume-snapshots-step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
@@ -33,7 +37,8 @@ export function createSnapshotController(
     nowMs: () => nowLowerBound(clock),
     listVolumes(name) {
       const instance = instances.get(formatKey({ namespace, name }));
-      if (instance?.status?.imageDigest === undefined || isMoveClaim(findDisruptionClaim(instance))) return undefined;
+      if (instance?.status?.imageDigest === undefined || isMoveClaim(findDisruptionClaim(instance)))
+        return undefined;
       return listWritableVolumes(references.devicesOf(instance)).filter((attached) => {
         const volume = storageVolumes.get(keyInNamespaceOf(instance, attached));
         return (
@@ -64,13 +69,24 @@ export function createSnapshotController(
       resource,
       informer: snapshots,
       metadataSteps: [ownerAndFinalizerStep, deleteVolumeSnapshotsStep],
-      statusSteps: [followMovedSourceStep, cleanUpAbandonedImportStep, placement, createVolumeSnapshotsStep, expiry],
+      statusSteps: [
+        followMovedSourceStep,
+        cleanUpAbandonedImportStep,
+        placement,
+        createVolumeSnapshotsStep,
+        expiry,
+      ],
       deletionSteps: [followMovedSourceStep],
       depsFor,
       // Once the snapshot is placed, its member reports `Ready`.
       summarize: (_stored, { status }, unsettled) => (status.member === undefined ? unsettled : undefined),
       alsoOn: [
-        enqueueOnMemberAvailability(informers, snapshots, clock, ({ status }, { key }) => status?.member === key),
+        enqueueOnMemberAvailability(
+          informers,
+          snapshots,
+          clock,
+          ({ status }, { key }) => status?.member === key,
+        ),
         relatedKeys(instances, listFollowers),
         relatedKeys(storageVolumes, listFollowers),
       ],

@@ -1,7 +1,10 @@
 import { storagePools as resource } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { keyOf } from '../api/resource.ts';
-import { pruneRemovedMembersStep, type PruneRemovedMembersDeps } from '../reconcilers/prune-removed-members-step.ts';
+import {
+  pruneRemovedMembersStep,
+  type PruneRemovedMembersDeps,
+} from '../reconcilers/prune-removed-members-step.ts';
 import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { choosePoolKeeperStep } from '../reconcilers/storagepool/keeper.ts';

@@ -13,7 +13,10 @@ import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-us
 import type { MaintenanceDeps } from '../reconcilers/maintenance/plan.ts';
 import { planStrandedVolumeMove } from '../reconcilers/maintenance/stranded.ts';
 import { findUnschedulableReason } from '../reconcilers/member/availability.ts';
-import { followMovedInstanceStep, type FollowMovedInstanceDeps } from '../reconcilers/storagevolume/following.ts';
+import {
+  followMovedInstanceStep,
+  type FollowMovedInstanceDeps,
+} from '../reconcilers/storagevolume/following.ts';
 import { isOnRemovedMember, reportLostVolumeStep } from '../reconcilers/storagevolume/lost.ts';
 import { volumeFinalizerStep, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
 import { followHealedInstanceStep } from '../reconcilers/storagevolume/rescued.ts';
@@ -26,11 +29,21 @@ import { listSameNamedVolumes } from './views/carried-volumes.ts';
 import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { findSharedPool } from './views/shared-storage.ts';
-import { isInSameNamespace, enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects, enqueueWhenUnblocked } from './views/wakers.ts';
+import {
+  isInSameNamespace,
+  enqueueOnMemberAvailability,
+  enqueueOnChange,
+  enqueueReferencedObjects,
+  enqueueWhenUnblocked,
+} from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
-type StorageVolumeDeps = FollowMovedInstanceDeps & InUseDeps & MovingDeps & AssignSharedVolumeDeps & VolumeDeps;
+type StorageVolumeDeps = FollowMovedInstanceDeps &
+  InUseDeps &
+  MovingDeps &
+  AssignSharedVolumeDeps &
+  VolumeDeps;
 
 const strandedRecheckMs = 5_000;
 
@@ -69,10 +82,19 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       resource,
       informer: storageVolumes,
       metadataSteps: [inUseProtectionStep, volumeFinalizerStep],
-      statusSteps: [markWatchScopeStep, followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUse, placement, reportLostVolumeStep],
+      statusSteps: [
+        markWatchScopeStep,
+        followMovedInstanceStep,
+        followHealedInstanceStep,
+        assignSharedVolumeStep,
+        inUse,
+        placement,
+        reportLostVolumeStep,
+      ],
       deletionSteps: [followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUse],
       depsFor,
-      isReadyOfMember: (draft) => draft.status.member !== undefined && !isOnRemovedMember(draft, depsFor(draft)),
+      isReadyOfMember: (draft) =>
+        draft.status.member !== undefined && !isOnRemovedMember(draft, depsFor(draft)),
       summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
         enqueueOnMemberAvailability(
@@ -110,10 +132,19 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
           waits: cannotMove,
         }),
-        enqueueWhenUnblocked(informers.restrictions, storageVolumes, clock, { when: hasSpecChanged, waits: isArriving }),
-        enqueueWhenUnblocked(informers.members, storageVolumes, clock, { when: hasSpecChanged, waits: isArriving }),
+        enqueueWhenUnblocked(informers.restrictions, storageVolumes, clock, {
+          when: hasSpecChanged,
+          waits: isArriving,
+        }),
+        enqueueWhenUnblocked(informers.members, storageVolumes, clock, {
+          when: hasSpecChanged,
+          waits: isArriving,
+        }),
         enqueueReferencedObjects(world, resource, clock),
-        enqueueOnChange(profiles, storageVolumes, clock, { when: hasSpecChanged, concerns: isInSameNamespace }),
+        enqueueOnChange(profiles, storageVolumes, clock, {
+          when: hasSpecChanged,
+          concerns: isInSameNamespace,
+        }),
         enqueueOnChange(snapshots, storageVolumes, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           concerns: ({ spec, status }) => spec.from !== undefined && status?.member === undefined,
@@ -145,7 +176,10 @@ function findAnyMember(
   const names = informers.members
     .list()
     .filter((member) => isMemberInGroups(member, groups))
-    .filter((member) => findUnschedulableReason(member) === undefined && isCreatedOnMember(pool, member.metadata.name))
+    .filter(
+      (member) =>
+        findUnschedulableReason(member) === undefined && isCreatedOnMember(pool, member.metadata.name),
+    )
     .map((member) => member.metadata.name);
   const former = findFormerMember(informers, { metadata, spec });
   return (

@@ -94,7 +94,10 @@ function readValue(builder: Builder, event: ValueEvent, depth: number): YamlNode
     !['', '!', usualTag[event.type]].includes(tag) &&
     !(event.type === EVENT_ID.SCALAR && typeTags.has(tag))
   )
-    throw new DocumentError({ file, line }, `the YAML tag ${sanitizeAndTruncateLine(tag, 80)} is not supported here`);
+    throw new DocumentError(
+      { file, line },
+      `the YAML tag ${sanitizeAndTruncateLine(tag, 80)} is not supported here`,
+    );
   if (event.type === EVENT_ID.SCALAR) {
     const text = getScalarValue(builder.source, event);
     charge(builder, { file, line }, cost.scalar + text.length, depth);
@@ -123,7 +126,10 @@ function pairUp(builder: Builder, children: readonly YamlNode[]): Map<string, En
     }
     const first = ownLines.get(key.text);
     if (first !== undefined)
-      throw new DocumentError(key, `duplicate key "${sanitizeAndTruncateLine(key.text, 80)}"; it is also on line ${first}`);
+      throw new DocumentError(
+        key,
+        `duplicate key "${sanitizeAndTruncateLine(key.text, 80)}"; it is also on line ${first}`,
+      );
     ownLines.set(key.text, key.line);
     entries.set(key.text, { key, value });
   }

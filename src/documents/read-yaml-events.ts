@@ -94,7 +94,10 @@ function explainSpace(source: string, file: string, errorLine: number): Document
 function toDocumentError(reason: string, file: string, line: number, firstIndented = line): DocumentError {
   if (reason.includes('maxDepth')) return new DocumentError({ file, line: line + 1 }, nestingTooDeepMessage);
   if (reason !== notIndented && !reason.startsWith('unexpected end of the'))
-    return new DocumentError({ file, line: line + 1 }, `invalid YAML: ${sanitizeAndTruncateLine(reason, 200)}`);
+    return new DocumentError(
+      { file, line: line + 1 },
+      `invalid YAML: ${sanitizeAndTruncateLine(reason, 200)}`,
+    );
   const problem = 'invalid YAML: a quote or bracket is not closed, or its lines are not indented';
   return new DocumentError({ file, line: Math.max(firstIndented, 1) }, problem);
 }

@@ -106,7 +106,11 @@ function checkOtherKey(key: ScalarNode, schema: Schema, path: string, findings: 
   }
   const theirs = key.isPlain && !isNull(key) ? String(readAsKubectl(key.text)) : key.text;
   if (theirs !== key.text && !isDecimal(key.text))
-    warn(findings, key, `kubectl reads the key ${sanitizeAndTruncateLine(key.text, 80)} as "${theirs}"; quote it`);
+    warn(
+      findings,
+      key,
+      `kubectl reads the key ${sanitizeAndTruncateLine(key.text, 80)} as "${theirs}"; quote it`,
+    );
 }
 
 function convertPlain(node: ScalarNode, schema: Schema, path: string, findings: Findings): unknown {
@@ -118,7 +122,11 @@ function convertPlain(node: ScalarNode, schema: Schema, path: string, findings: 
   const theirs = typeof value === 'number' || isUntyped ? readAsKubectl(text) : value;
   if (value !== theirs) {
     const readings = `is read as ${JSON.stringify(value)}, but kubectl reads ${JSON.stringify(theirs)}`;
-    warn(findings, node, `${sanitizeAndTruncateLine(`${path}: ${text}`, 200)} ${readings}; write the value that you mean`);
+    warn(
+      findings,
+      node,
+      `${sanitizeAndTruncateLine(`${path}: ${text}`, 200)} ${readings}; write the value that you mean`,
+    );
   }
   return value;
 }

@@ -99,7 +99,11 @@ async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefi
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw apiError('Conflict', problem);
   return {
-    volume: { name: volume.spec.volumeName ?? name, spec: volume.spec, ...copyLabelsAndAnnotations(volume.metadata) },
+    volume: {
+      name: volume.spec.volumeName ?? name,
+      spec: volume.spec,
+      ...copyLabelsAndAnnotations(volume.metadata),
+    },
   };
 }
 

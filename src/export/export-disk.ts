@@ -39,7 +39,11 @@ export async function* exportDisk(
   try {
     yield Buffer.alloc(0);
     await using spool = await openNamelessFile(spoolDirectory).catch(() => undefined);
-    const measured = await spoolWhileItFits(renewDeadlinePerChunk<Buffer>(stall, response), spool, spoolDirectory);
+    const measured = await spoolWhileItFits(
+      renewDeadlinePerChunk<Buffer>(stall, response),
+      spool,
+      spoolDirectory,
+    );
     // Without a spool file, add a margin: access times and tar's PID make the second packing differ slightly in size.
     const sizeBytes = measured.spool ? measured.sizeBytes : Math.ceil(measured.sizeBytes * 1.01) + mebibyte;
     const content = measured.spool

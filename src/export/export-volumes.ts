@@ -34,7 +34,9 @@ export async function* exportVolumes(
     volumes.push({ name: metadata.name, spec, ...copyLabelsAndAnnotations(metadata), ...disk });
   }
   // The spec gets the devices that profiles attach the volumes with, because the importer may lack those profiles.
-  const { devices } = expandWithExistingProfiles(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  const { devices } = expandWithExistingProfiles(instance, (name) =>
+    known.find(({ metadata }) => metadata.name === name),
+  );
   const attached = retargetVolumeDevices(devices, new Map(volumes.map(({ name }) => [name, name])));
   const spec = { ...instance.spec, devices: { ...instance.spec.devices, ...attached } };
   return { instance: { ...instance, spec }, volumes, capture: combineCaptures([snapshot.status?.capture]) };

@@ -65,7 +65,10 @@ async function keepVirtualAddress(
     1,
     createVirtualAddressAgent({ ...deps, ...informers, driver }),
   );
-  mergeKeys(ownKeys(informers.clusters), requeueOnWitnessChange(informers, informers.clusters)).feed(queue, signal);
+  mergeKeys(ownKeys(informers.clusters), requeueOnWitnessChange(informers, informers.clusters)).feed(
+    queue,
+    signal,
+  );
   watchServices(deps.clock, deps.host.places.virtualAddress, () => queue.addAfter(clusterName, 500), signal);
   await queue.run(signal);
   // Lets another member take over the virtual address at once, instead of after a timeout.

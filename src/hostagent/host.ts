@@ -114,7 +114,11 @@ export interface Host {
   /** Guards host paths against symlinks that instances have created. Absent where instances are simulated. */
   readonly paths?: HostPaths;
   /** Copies a host directory into a volume. Absent where volumes have no files. */
-  readonly fill?: (filling: DirectoryCopyRequest, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
+  readonly fill?: (
+    filling: DirectoryCopyRequest,
+    report: ReportProgress,
+    signal: AbortSignal,
+  ) => Promise<boolean>;
   /** Receives a volume by rsync from a peer outside the cluster. Absent where volumes have no files. */
   readonly receiveFromPeer?: (reception: PeerReceiveOptions, signal: AbortSignal) => AsyncIterable<Buffer>;
   /** The allocator of the volumes' user ID ranges. Absent where volumes have no owners. */

@@ -28,7 +28,11 @@ interface Recorded {
 }
 
 /** The differences between pools and networks, which every member creates locally. */
-export interface PerMemberResourceKind<T extends WithMemberParts<Part>, Part extends MemberPart, Rec extends Recorded> {
+export interface PerMemberResourceKind<
+  T extends WithMemberParts<Part>,
+  Part extends MemberPart,
+  Rec extends Recorded,
+> {
   readonly resource: Resource<T>;
   readonly informer: Informer<T>;
   readonly records: RecordStore<Rec>;
@@ -190,12 +194,16 @@ function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown):
  * not, and they change often in a large cluster.
  */
 export function changeAffectsMember(memberName: string) {
-  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) => whatMatters(object, memberName));
+  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) =>
+    whatMatters(object, memberName),
+  );
 }
 
 /** Returns a filter for the changes that concern this member's instances, of which there may be a thousand. */
 export function changeAffectsInstancesOn(memberName: string) {
-  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) => whatServes(object, memberName));
+  return createChangePredicate((object: WithMemberParts<{ readonly name: string }>) =>
+    whatServes(object, memberName),
+  );
 }
 
 function whatMatters(object: WithMemberParts<{ readonly name: string }>, memberName: string) {

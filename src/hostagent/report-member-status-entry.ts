@@ -1,5 +1,9 @@
 import { apiError } from '../api/api-error.ts';
-import { hashReportInputs, withMemberStatusEntries, type ObjectWithMemberReports } from '../api/member-report.ts';
+import {
+  hashReportInputs,
+  withMemberStatusEntries,
+  type ObjectWithMemberReports,
+} from '../api/member-report.ts';
 import type { Resource } from '../api/resource.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';

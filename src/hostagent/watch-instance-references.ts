@@ -68,7 +68,10 @@ export function watchInstanceReferences(informers: AgentInformers, { clock, memb
 }
 
 /** Emits the keys of the networks on which a changed instance has or had a NIC, and of networks that are being deleted. */
-export function watchNicNetworks({ instances, networks, profiles }: AgentInformers, { clock }: Tools): KeyStream {
+export function watchNicNetworks(
+  { instances, networks, profiles }: AgentInformers,
+  { clock }: Tools,
+): KeyStream {
   const toKeys = (change: InformerChange<Instance>): readonly string[] => {
     if (!changeAffectsNetworks(change)) return [];
     const sides = oldAndNewObjects(change).map((instance) => listDevices(instance, profiles));

@@ -65,7 +65,10 @@ export class Body {
   finish(readOnly: readonly string[] = []): void {
     for (const [name, value] of Object.entries(this.json)) {
       if (!isUnset(value) && !this.#asked.has(name) && !readOnly.includes(name))
-        throw new LxdError(400, `The field "${sanitizeAndTruncateLine(name, 80)}" is not supported by Muster`);
+        throw new LxdError(
+          400,
+          `The field "${sanitizeAndTruncateLine(name, 80)}" is not supported by Muster`,
+        );
     }
   }
 

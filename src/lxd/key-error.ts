@@ -36,7 +36,11 @@ export function withKeyErrorLocation<T>(node: YamlNode | undefined, read: () => 
 }
 
 /** Returns the place of the key, or of its nearest ancestor that the document has. */
-export function findKeyLocation(node: YamlNode, [first, ...rest]: KeyPath, found: SourceLocation = node): SourceLocation {
+export function findKeyLocation(
+  node: YamlNode,
+  [first, ...rest]: KeyPath,
+  found: SourceLocation = node,
+): SourceLocation {
   if (first === undefined || node.kind === 'scalar') return found;
   const entry = node.kind === 'mapping' ? node.entries.get(first) : undefined;
   const child = node.kind === 'mapping' ? entry?.value : node.items[Number(first)];

@@ -40,7 +40,9 @@ export function isLegacyKey(key: string): boolean {
 }
 
 /** Puts LXD's older keys first, so that the newer key for the same field is applied later, and wins. */
-export function sortLegacyKeysFirst<T extends readonly [string, unknown]>(entries: Iterable<T>): readonly T[] {
+export function sortLegacyKeysFirst<T extends readonly [string, unknown]>(
+  entries: Iterable<T>,
+): readonly T[] {
   const isOlder = ([key]: T): number => Number(isLegacyKey(key));
   return [...entries].toSorted((a, b) => isOlder(b) - isOlder(a));
 }

@@ -66,7 +66,9 @@ export function memberPatchForKey(key: string, value: string | undefined): Membe
       if (value === undefined) throw new UsageError('cluster.https_address of a member cannot be unset');
       return { address: withDefaultPort(value) };
     case 'core.https_address':
-      return { clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withDefaultPort) };
+      return {
+        clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withDefaultPort),
+      };
     default:
       // A null inside the map removes only that key (RFC 7386).
       return { config: { [checkUserKey(key)]: value ?? null } } as MemberChange;
@@ -81,7 +83,9 @@ function checkScheduling(value: string): NonNullable<MemberSpec['scheduling']> {
 
 function checkUserKey(key: string): string {
   if (key.startsWith('user.') && key.length > 'user.'.length) return key;
-  throw new UsageError(`a member has no setting "${key}"; ${suggestValidValues(key, [...memberKeys, 'user.*'])}`);
+  throw new UsageError(
+    `a member has no setting "${key}"; ${suggestValidValues(key, [...memberKeys, 'user.*'])}`,
+  );
 }
 
 /** Normalizes an address: LXD omits the default port, and accepts `:PORT` for the wildcard. */

@@ -143,6 +143,8 @@ export function patchSpec<Spec extends object>(spec: Spec, patch: object): Spec 
 /** The key on a source object in which `muster adopt` saves the original values of the settings that it changed. */
 export const preAdoptionSettingsKey = 'user.muster.kept';
 
-export function pickDescription({ description = '' }: Pick<LxdObjectBase, 'description'>): { description?: string } {
+export function pickDescription({ description = '' }: Pick<LxdObjectBase, 'description'>): {
+  description?: string;
+} {
   return description === '' ? {} : { description };
 }

@@ -84,7 +84,8 @@ export function translateDevices(
   naming: NameMapper,
 ): Translation<Record<string, InstanceDevice>> {
   const nics = Object.values(devices).filter(({ type }) => type === 'nic');
-  const isBorrowed = (nic: LxdConfigMap): boolean => naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
+  const isBorrowed = (nic: LxdConfigMap): boolean =>
+    naming.isBorrowed?.(naming.networkOf(nic) ?? '') === true;
   const translated = Object.entries(devices)
     .filter(([, device]) => !isLxdGeneratedDrive(device))
     .map(([name, device]) => {
@@ -160,7 +161,10 @@ function inOurWords(device: LxdConfigMap, naming: NameMapper): LxdConfigMap | un
   }
 }
 
-function diskInOurWords({ pool, source, ...rest }: LxdConfigMap, naming: NameMapper): LxdConfigMap | undefined {
+function diskInOurWords(
+  { pool, source, ...rest }: LxdConfigMap,
+  naming: NameMapper,
+): LxdConfigMap | undefined {
   if (pool === undefined)
     return /^(\/|tmpfs:$)/.test(source ?? '') ? { ...rest, source: source ?? '' } : undefined;
   if (source === undefined) return { ...rest, pool: naming.nameOf('pool', pool) };

@@ -2,7 +2,14 @@ import type { InstanceSpec } from '../api/generated/instance.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { instanceRules, profileRules } from './instance-settings.ts';
-import type { LxdDevices, LxdInstance, LxdProfile, LxdVolume, Translation, LxdConfigMap } from './lxd-objects.ts';
+import type {
+  LxdDevices,
+  LxdInstance,
+  LxdProfile,
+  LxdVolume,
+  Translation,
+  LxdConfigMap,
+} from './lxd-objects.ts';
 import { pickDescription, translateConfig, type ConfigRules } from './translate-config.ts';
 import { defaultNameMapper, translateDevices, type NameMapper } from './translate-devices.ts';
 import { volumeRules } from './volume-settings.ts';
@@ -17,7 +24,10 @@ export function translateProfile(profile: LxdProfile, naming: NameMapper): Trans
 }
 
 /** The result has no image and is stopped. NICs from profiles are copied into it, so that it keeps its MAC addresses. */
-export function translateInstance(instance: LxdInstance, naming = defaultNameMapper): Translation<InstanceSpec> {
+export function translateInstance(
+  instance: LxdInstance,
+  naming = defaultNameMapper,
+): Translation<InstanceSpec> {
   const { architecture = '', ephemeral } = instance;
   const isMachine = instance.type === 'virtual-machine';
   const devices = listOwnDevices(instance, isMachine);

@@ -45,7 +45,10 @@ export function translateNetwork(
     const { member } = translateConfig(own, rules).spec as { member?: object }; // the rules determine the shape
     return member === undefined ? [] : [{ name: naming.nameOf('member', name), ...member }];
   });
-  return { spec: { type, ...pickDescription(network), ...shared, ...(members.length > 0 && { members }) }, left };
+  return {
+    spec: { type, ...pickDescription(network), ...shared, ...(members.length > 0 && { members }) },
+    left,
+  };
 }
 
 /** Returns LXD's defaults for absent keys, where Muster's would differ. */

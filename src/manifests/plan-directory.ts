@@ -82,7 +82,10 @@ function listProblems(file: ParsedFile | Diagnostic, complete: NormalizeNamespac
 }
 
 /** Returns the inventory's objects that no file has any more, in deletion order. `present` is keyed by `formatRef`. */
-export function listRemovedObjects(before: Inventory, present: Pick<ReadonlySet<string>, 'has'>): ObjectRef[] {
+export function listRemovedObjects(
+  before: Inventory,
+  present: Pick<ReadonlySet<string>, 'has'>,
+): ObjectRef[] {
   const refs = new Map([...before.values()].flat().map((ref) => [formatRef(ref), ref]));
   return [...refs]
     .filter(([key]) => !present.has(key))

@@ -28,7 +28,10 @@ function listSchemas(definition: Definition): readonly (readonly [string, unknow
   const versions = isJsonObject(definition.spec) ? definition.spec['versions'] : undefined;
   const entries = (Array.isArray(versions) ? versions : []).filter(isJsonObject);
   const byName = new Map(entries.map(({ name, schema }) => [name, asObject(schema)['openAPIV3Schema']]));
-  return listKindsOfCrd(definition).map((kind) => [formatKind(kind), byName.get(kind.apiVersion.split('/')[1])]);
+  return listKindsOfCrd(definition).map((kind) => [
+    formatKind(kind),
+    byName.get(kind.apiVersion.split('/')[1]),
+  ]);
 }
 
 /** A definition that comes with the same commit is not validated yet, so it may hold anything. */

@@ -30,7 +30,10 @@ export function tlsClientKeyHashOf({ request }: Exchange): string | undefined {
 }
 
 /** For leader-only routes. Returns undefined on the leader and a redirect on other members. Throws if there is no leader. */
-export function redirectUnlessLeader({ leadership, peers }: LeaderRedirectDeps, { url }: Exchange): HttpResponse | undefined {
+export function redirectUnlessLeader(
+  { leadership, peers }: LeaderRedirectDeps,
+  { url }: Exchange,
+): HttpResponse | undefined {
   const { leader, leadingTerm } = leadership;
   if (leadingTerm !== undefined) return undefined;
   const peer = leader === undefined ? undefined : peers.findByName(leader);

@@ -92,7 +92,10 @@ async function readFacts(
   const [found, snapshot, result] = await Promise.all([
     get<Target>(snapshotSources[of.kind], of.name),
     get(snapshots, nameSnapshotFor(operation)),
-    get<NonNullable<OperationFacts['result']>>(action === 'Publish' ? images : snapshotSources[of.kind], to?.name),
+    get<NonNullable<OperationFacts['result']>>(
+      action === 'Publish' ? images : snapshotSources[of.kind],
+      to?.name,
+    ),
   ]);
   const isThere =
     found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
@@ -126,7 +129,12 @@ async function write(
       // A misspelled field in `spec.to.patch` must not be dropped.
       return api.create(resourceOf(object), object, signal, { fieldValidation: 'Strict' });
     case 'delete':
-      return deleteTemporaryObject(api, resourceOf(object), { name: object.metadata, uid, requestedBy }, signal);
+      return deleteTemporaryObject(
+        api,
+        resourceOf(object),
+        { name: object.metadata, uid, requestedBy },
+        signal,
+      );
     case 'patch': {
       const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
       return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);

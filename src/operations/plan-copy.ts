@@ -57,7 +57,11 @@ function takeSnapshot(facts: OperationFacts): Step {
   if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
     return fail('NoDisk', 'it has no disk yet');
   const { of, withVolumes } = operation.spec;
-  const request = { ...nameTemporarySnapshotFor(operation), namespace: target.metadata.namespace ?? '', nowMs };
+  const request = {
+    ...nameTemporarySnapshotFor(operation),
+    namespace: target.metadata.namespace ?? '',
+    nowMs,
+  };
   const object = buildCapture({ ...request, spec: withVolumes === true ? { withVolumes } : {} }, of);
   return {
     kind: 'create',

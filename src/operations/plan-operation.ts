@@ -53,7 +53,9 @@ function planAction({ target, ...rest }: AnyFacts): Step {
     if (spec.action === 'ForceStop') return succeed();
     // Report success: after a rename the replaced disk still exists, and a failure would suggest that it is unchanged.
     if (spec.action === 'Restore' || spec.action === 'Rebuild')
-      return succeed(`the disk was replaced, and ${describeSnapshotSource(spec.of)} was then renamed or deleted`);
+      return succeed(
+        `the disk was replaced, and ${describeSnapshotSource(spec.of)} was then renamed or deleted`,
+      );
   }
   if (target === undefined) return fail('Deleted', `${describeSnapshotSource(spec.of)} was deleted`);
   const facts = { ...rest, target };

@@ -1,6 +1,10 @@
 import type { Instance } from '../api/generated/instance.ts';
 import { isStopForced, instanceRunId } from '../api/instance/force-stop.ts';
-import { classifyProgress, evaluateStartStopProgress, findSpecRejection } from '../api/instance/instance-progress.ts';
+import {
+  classifyProgress,
+  evaluateStartStopProgress,
+  findSpecRejection,
+} from '../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../api/instance/run-patch.ts';
 import {
   fail,

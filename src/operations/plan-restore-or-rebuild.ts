@@ -31,7 +31,8 @@ export function planRestoreOrRebuild(facts: OperationFacts): Step {
     operation: { spec, status },
     target,
   } = facts;
-  if (status?.applied === true) return planWaitUntilReady(classifyProgress(target), 'the disk was replaced, but: ');
+  if (status?.applied === true)
+    return planWaitUntilReady(classifyProgress(target), 'the disk was replaced, but: ');
   if (spec.request !== undefined) return followSpecRequest(facts);
   const request = findDispatchedRequest(facts);
   if (request?.phase === 'Done') return { kind: 'applied' };
@@ -74,7 +75,8 @@ function beginRebuild(facts: OperationFacts): Step {
   const image = spec.image ?? formerImage;
   if (image === undefined)
     return fail('NoImage', 'it was created without an image; set spec.image of the Operation');
-  if (hasDisk(target)) return dispatchRequestToMember(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
+  if (hasDisk(target))
+    return dispatchRequestToMember(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
   if (awaitsOtherDisk(target)) {
     const progress = classifyProgress(target);
     return progress.kind === 'waiting' && progress.isStalled
@@ -95,7 +97,10 @@ function awaitsOtherDisk({ spec, status }: OperationFacts['target']): boolean {
   );
 }
 
-function followMember({ operation, target }: OperationFacts, { image, phase }: InstanceStatusOperation): Step {
+function followMember(
+  { operation, target }: OperationFacts,
+  { image, phase }: InstanceStatusOperation,
+): Step {
   if (image !== undefined && image !== readImage(target))
     return { kind: 'patch', object: target, patch: { spec: { image } } };
   const { message = '', reason } =

@@ -34,7 +34,10 @@ export function planSharedCopies(
     return stored !== undefined && mergeDiff(stored, wanted) === undefined ? [] : [{ stored, wanted }];
   });
   const stale = present.filter(
-    (one) => !kept.has(one) && originalOfSharedCopy(one) !== undefined && one.metadata.deletionTimestamp === undefined,
+    (one) =>
+      !kept.has(one) &&
+      originalOfSharedCopy(one) !== undefined &&
+      one.metadata.deletionTimestamp === undefined,
   );
   return [...stale.map((stored) => ({ stored, wanted: release(stored) })), ...changes];
 }

@@ -19,7 +19,10 @@ export function nameSnapshotFor(operation: Operation): string | undefined {
 /** Returns undefined once the snapshot can be used. */
 export function planSnapshotWait({ operation: { spec }, snapshot }: OperationFacts): Step | undefined {
   if (snapshot?.spec.of.kind !== spec.of.kind || snapshot.spec.of.name !== spec.of.name)
-    return fail('SnapshotNotFound', `${describeSnapshotSource(spec.of)} has no snapshot "${spec.snapshot ?? ''}"`);
+    return fail(
+      'SnapshotNotFound',
+      `${describeSnapshotSource(spec.of)} has no snapshot "${spec.snapshot ?? ''}"`,
+    );
   // A snapshot that the user has named is used as it is.
   const state = spec.snapshot === undefined ? evaluateCapture([snapshot]) : undefined;
   if (state?.kind === 'unsound') return fail('NotOneMoment', `its snapshot is not used: ${state.message}`);

@@ -5,7 +5,12 @@ import type { Operation, OperationStatusOutcome } from '../api/generated/operati
 import type { Profile } from '../api/generated/profile.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { claimedReason, describeClaim, findDisruptionClaim, claimRemovesInstance } from '../api/instance/claim.ts';
+import {
+  claimedReason,
+  describeClaim,
+  findDisruptionClaim,
+  claimRemovesInstance,
+} from '../api/instance/claim.ts';
 import { classifyProgress, type Progress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 
@@ -93,7 +98,10 @@ export function findDispatchedRequest({
 /** Returns undefined once the operation may take the instance's claim, or already has it. */
 export function planClaimWait(facts: OperationFacts): Step | undefined {
   const { operation, target } = facts;
-  const claim = isInstance(target) && findDispatchedRequest(facts) === undefined ? findDisruptionClaim(target) : undefined;
+  const claim =
+    isInstance(target) && findDispatchedRequest(facts) === undefined
+      ? findDisruptionClaim(target)
+      : undefined;
   if (claim === undefined || operation.status?.applied === true) return undefined;
   if (claim.uid !== undefined && claim.uid === operation.metadata.annotations?.[restoredByAnnotation])
     return undefined;

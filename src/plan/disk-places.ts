@@ -15,8 +15,9 @@ export function isVolume(disk: Disk): disk is StorageVolume {
 export function findPool(view: StoreView, disk: Disk): string | undefined {
   return isVolume(disk)
     ? disk.spec.pool
-    : findRootDisk(expandWithExistingProfiles(disk, (name) => view.get(profiles, { ...disk.metadata, name })).devices)
-        ?.pool;
+    : findRootDisk(
+        expandWithExistingProfiles(disk, (name) => view.get(profiles, { ...disk.metadata, name })).devices,
+      )?.pool;
 }
 
 export function findPoolMemberStatus(

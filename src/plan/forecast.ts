@@ -71,7 +71,11 @@ export async function forecastDisruptions(
   assumeReady(scenario);
   const inPlace = await forecastInstanceSetRollouts(scenario, send);
   const written = listWritten(scenario);
-  const outages = await forecastHostAgentActions(scenario, [...written, ...listDependentInstances(scenario)], inPlace);
+  const outages = await forecastHostAgentActions(
+    scenario,
+    [...written, ...listDependentInstances(scenario)],
+    inPlace,
+  );
   forecastRisks(scenario, clock);
   const mayMove =
     written.some((instance) => findDesiredMember(instance) !== undefined) ||

@@ -33,7 +33,9 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
     const users = listUsers(draft);
     const deleting = isDeleting(draft.metadata);
     if (users.length > 0) {
-      const message = deleting ? `Deleting: used by ${formatTruncatedNames(users)}` : `used by ${nameSome(users)}`;
+      const message = deleting
+        ? `Deleting: used by ${formatTruncatedNames(users)}`
+        : `used by ${nameSome(users)}`;
       return { kind: 'settled', reason: deleting ? 'DeletionBlocked' : 'Referenced', message };
     }
     const holders = deleting ? listHolders(draft) : [];

@@ -70,7 +70,8 @@ async function undo(job: Job, error: unknown): Promise<string> {
 }
 
 async function leave(job: Job, name: string, error: unknown): Promise<string> {
-  for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => [])) await releaseImage(job, image, true);
+  for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => []))
+    await releaseImage(job, image, true);
   // A conflict means that the imported object was deleted.
   const advice = `; the import continues once that is fixed, or delete ${name} to cancel it`;
   return `${describeError(error)}${isApiError(error, 'Conflict') ? '' : advice}`;

@@ -43,7 +43,11 @@ export interface Sender<S extends IncomingSnapshot> {
 const settleMs = 2 * 60_000;
 
 /** Has the API check the new instance in a dry run, or checks that the existing one can be refreshed. */
-export async function checkIncomingInstance(client: Client, draft: Instance, existing?: Instance): Promise<void> {
+export async function checkIncomingInstance(
+  client: Client,
+  draft: Instance,
+  existing?: Instance,
+): Promise<void> {
   if (existing === undefined) await dryRunCreate(client, instances, withHold(draft));
   else requireIdle(existing);
 }

@@ -57,7 +57,12 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
 
 /** Whether the namespace has no instances or volumes. A user may have begun to work in a namespace that the restore created. */
 async function isUnused(job: Job): Promise<boolean> {
-  return [...(await listCreatedOrClaimedObjects(job, instances)), ...(await listCreatedOrClaimedObjects(job, storageVolumes))].length === 0;
+  return (
+    [
+      ...(await listCreatedOrClaimedObjects(job, instances)),
+      ...(await listCreatedOrClaimedObjects(job, storageVolumes)),
+    ].length === 0
+  );
 }
 
 /** Deletes the objects that the restore created and waits until they are gone, because the next attempt needs their names. */

@@ -2,7 +2,11 @@ import { apiError, ignoreReasons, isApiError } from '../api/api-error.ts';
 import { hasFeature } from '../api/cluster/features.ts';
 import { clusters, instanceSets } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { listKindsAffectedByRename, type Rename, renameReferencesIn } from '../api/references/rename-references-in.ts';
+import {
+  listKindsAffectedByRename,
+  type Rename,
+  renameReferencesIn,
+} from '../api/references/rename-references-in.ts';
 import type { Resource } from '../api/resource.ts';
 import type { ClusterApi } from './cluster-api.ts';
 import { commit } from './commit.ts';

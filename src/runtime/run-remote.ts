@@ -55,7 +55,10 @@ export async function runRemote(
     socket.once('open', resolve).once('error', (error) => reject(unreachableError(doing, error)));
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
       if (response.statusCode === 401) endpoint.credentialSource?.discard?.(current);
-      text(response).then((body) => reject(apiErrorFromResponse(response.statusCode ?? 0, body, doing)), reject);
+      text(response).then(
+        (body) => reject(apiErrorFromResponse(response.statusCode ?? 0, body, doing)),
+        reject,
+      );
     });
   });
   if (streams.stdin !== undefined) feed(socket, streams.stdin);

@@ -28,7 +28,9 @@ function reportOf({ status }: Partial<Reported> = {}): object {
 }
 
 /** Returns a test for whether a change affects this view of the object. Creation and deletion count. */
-export function createChangePredicate<T>(view: (object: T) => unknown): (change: InformerChange<T>) => boolean {
+export function createChangePredicate<T>(
+  view: (object: T) => unknown,
+): (change: InformerChange<T>) => boolean {
   return ({ before, after }) => !isDeepStrictEqual(before && view(before), after && view(after));
 }
 

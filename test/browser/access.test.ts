@@ -107,13 +107,18 @@ describe('the web page: signing in, and rights', function () {
     },
   );
 
-  flow("stays signed in when somebody else's link is opened", 'account', stranger, async (visit) => {
-    visit.expect(/status of 409/);
-    await signIn(visit, 'view');
-    await visit.page.goto((await runMuster(cluster(), ['ui', '--link'])).trim());
-    await visit.see(visit.find('status', 'Messages'), 'sign out first');
-    await visit.find('button', 'Account of system:serviceaccount:default:view').waitFor();
-  });
+  flow(
+    "keeps the current session when another user's sign-in link is opened",
+    'account',
+    stranger,
+    async (visit) => {
+      visit.expect(/status of 409/);
+      await signIn(visit, 'view');
+      await visit.page.goto((await runMuster(cluster(), ['ui', '--link'])).trim());
+      await visit.see(visit.find('status', 'Messages'), 'sign out first');
+      await visit.find('button', 'Account of system:serviceaccount:default:view').waitFor();
+    },
+  );
 
   flow("does not reopen one user's shells for the next user", 'instances', stranger, async (visit) => {
     visit.expect(/status of 401|net::ERR_|WebSocket/);

@@ -47,7 +47,7 @@ describe('cluster: backup and restore', function () {
     assert.match(refusal.stderr, /User "eve" cannot get path "\/muster\/v1\/backup"/);
   });
 
-  it('refuses a truncated, modified or unrelated file, and leaves nothing behind', async () => {
+  it('refuses to restore a truncated, modified or unrelated file, and leaves no partial state', async () => {
     await cluster().kubectl(['create', 'configmap', 'too-late']);
     for (const index of [1, 2, 3]) await cluster().kill(member(index));
     for (const index of [1, 3]) await waitUntilDatabaseIsClosed(member(index));

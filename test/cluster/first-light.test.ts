@@ -19,7 +19,7 @@ import { applyNetwork } from '../support/workloads/networks.ts';
 
 const ten = Array.from({ length: 10 }, (_, index) => `ten-${index}`);
 
-describe('cluster: first light', function () {
+describe('cluster: basic operation of a new three-member cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'first',
@@ -41,7 +41,7 @@ describe('cluster: first light', function () {
     assert.match(await open().apply(instance), /^instance.muster.dev\/once unchanged/);
   });
 
-  it('shows a difference by text and exit code', async () => {
+  it('reports a difference in the output and exit code of kubectl diff', async () => {
     const diff = (instance: object) =>
       open().tryKubectl(['diff', '-f', '-'], { input: JSON.stringify(instance) });
     assert.deepEqual(await diff(buildInstance('once')), { code: 0, stdout: '', stderr: '' });
@@ -64,7 +64,7 @@ describe('cluster: first light', function () {
     });
   }
 
-  it('describes an instance and what happened to it, and a member', async () => {
+  it('describes an instance with its Events, and a member', async () => {
     // Events are sent when there is nothing more urgent to do.
     await eventually('event of the start', 15_000, async () => {
       const instance = await open().kubectl(['describe', 'instance', 'once'], { member: 2 });
@@ -119,12 +119,12 @@ describe('cluster: first light', function () {
     await assertAnswers(open(), instances);
   });
 
-  it('leaves no process, interface, mount or file when they are deleted', async () => {
+  it('leaves no process, interface, mount or file after the instances are deleted', async () => {
     await open().kubectl(['delete', 'instances', '--all', '--timeout=90s'], { timeoutMs: 100_000 });
     await assertHostsAre(await open().lab.listMembers(), hostsBefore);
   });
 
-  it("writes the members' entries for a new network on the leader alone", async () => {
+  it('writes the per-member status entries of a new network only on the leader', async () => {
     const { other: member } = await findLeader(open());
     const countWrites = async (): Promise<string[]> =>
       (await open().kubectl(['get', '--raw', '/metrics'], { member }))

@@ -20,7 +20,7 @@ import {
 } from '../support/workloads/healing.ts';
 import { buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
-describe('cluster: healing a member that is cut off', function () {
+describe('cluster: healing the instances of a partitioned member', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'heal',
@@ -63,7 +63,7 @@ describe('cluster: healing a member that is cut off', function () {
     assert(stopped < started && started < Number(bound));
   });
 
-  it('leaves an instance with a disk of its own running where it is', async () => {
+  it('leaves an instance with a local disk running on the partitioned member', async () => {
     assert.equal((await open().get(instances, 'data')).status?.member, 'n3');
     assert.deepEqual(runningOn(open(), 'data'), ['n3']);
   });
@@ -74,7 +74,7 @@ describe('cluster: healing a member that is cut off', function () {
     assert.deepEqual(runningOn(open(), 'stays'), ['n3']);
   });
 
-  it('takes the member back through quarantine, and nothing runs twice', async () => {
+  it('readmits the returning member through quarantine, and runs no instance twice', async () => {
     await reconnect();
     await untilHealing(open(), 'n3', /^Watched/);
     const own = open().lab.member(3).dataDirectory;

@@ -132,7 +132,7 @@ cluster: {enabled: true, server_name: first}
     assert.match(await init(member, await join('host-2')), /host-2 is ready/);
   });
 
-  it('finds nothing wrong with its hosts and itself, until a member is down', async () => {
+  it('creates a cluster in which doctor finds no problem until a member is down', async () => {
     const { dataDirectory } = lab.member(1);
     const kubeconfig = path.join(dataDirectory, 'admin.kubeconfig');
     const args = ['--kubeconfig', kubeconfig, 'doctor', '--data-dir', dataDirectory];

@@ -71,7 +71,7 @@ describe('cluster: joining by token', function () {
     await assert.rejects(join(older, 'older'), /replaced by a newer one/);
   });
 
-  it('refuses an expired token, whatever the host says', async () => {
+  it('refuses an expired token, regardless of what the joining host claims', async () => {
     await setExpiry('1S');
     const token = await issueToken('n2');
     await setExpiry('3H');

@@ -91,7 +91,7 @@ describe('cluster: loss of the leader', function () {
     assert.equal((await listOnLeader()).length, 2);
   });
 
-  it('takes the member back, and its instances without restarting them', async () => {
+  it('readmits the killed member, and adopts its instances without restarting them', async () => {
     await open().lab.start(leader);
     await eventually('three members Online', 40_000, async () => {
       const members = await listMembers(open(), member);

@@ -54,7 +54,7 @@ describe('cluster: a member that restarts or dies', function () {
     assert(gapMs >= 3_000, `app started ${gapMs} ms after db`);
   });
 
-  it('makes "kubectl exec" over SPDY fail when it dies during the command', async () => {
+  it('makes "kubectl exec" over SPDY fail when the member dies during the command', async () => {
     const env = { ...cluster().kubectlEnv, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false' };
     const exec = (script: string) => spawn(kubectlPath, ['exec', 'db', '--', 'sh', '-c', script], { env });
     assert.deepEqual(await Promise.all(['exit 0', 'exit 7'].map((script) => once(exec(script), 'exit'))), [

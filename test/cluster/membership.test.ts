@@ -63,7 +63,7 @@ describe('cluster: membership', function () {
     await change(spare, { failureDomain: null });
   });
 
-  it('moves the votes and the leadership into a control plane, and lets all others stand by again', async () => {
+  it('moves votes and leadership to control-plane members, and restores the stand-bys when the role is removed', async () => {
     const before = await listMembers(open());
     const chosen = [...holdersOf(before, 'stand-by'), ...holdersOf(before, 'spare')];
     assert.equal(chosen.length, 3);

@@ -131,7 +131,7 @@ describe('cluster: refusals', function () {
     { name: 'content is another one', spec: { digest: `sha256:${'0'.repeat(64)}` }, want: /digest|sha256/ },
   ];
   for (const { name, spec, want } of unusable) {
-    it(`reports of an image that its ${name}, and stores none of it`, async () => {
+    it(`fails the import of an image whose ${name}, and stores none of it`, async () => {
       const host = open().lab.member(1);
       const before = await readHostState(host);
       await open().apply(buildImage('broken', spec));

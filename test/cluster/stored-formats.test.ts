@@ -186,7 +186,7 @@ describe('cluster: what earlier commits have stored', function () {
     await expectInstanceFiles();
   });
 
-  it('verifies muster-cluster-backup/3, and reads a file from its pieces', async () => {
+  it('verifies muster-cluster-backup/3, and reads a file from its chunked disk data', async () => {
     const backup = '"$PWD/backups" --key-file 3c7ef376/backup.key';
     await host.run(`
       tar -xf 3c7ef376/cluster-backup.tar.xz

@@ -67,7 +67,7 @@ describe('cluster: upgrades', function () {
     await tryHold();
   });
 
-  it('blocks a member that comes back too old, and keeps its instances running', async () => {
+  it('blocks a member that returns with too old a release, and keeps its instances running', async () => {
     const old = open().lab.member(3);
     const before = await readContainers(old);
     await restart(old, '1');
@@ -86,7 +86,7 @@ describe('cluster: upgrades', function () {
     );
   });
 
-  it('unblocks the member when it is upgraded', async () => {
+  it('unblocks an outdated member once it is upgraded', async () => {
     await restart(open().lab.member(3), '2');
     await waitFor(['Online', 'Online', 'Online'], 2);
   });

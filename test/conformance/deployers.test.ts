@@ -119,7 +119,7 @@ describe('conformance: what Flux and Argo CD ask of a cluster', () => {
     }
   });
 
-  it('Argo CD does not take the Pod of an Instance for an object of its own', async () => {
+  it('Argo CD does not treat the Pod of an Instance as an object that it manages', async () => {
     const { metadata, ...rest } = buildInstance('d');
     const marks = {
       labels: { 'app.kubernetes.io/instance': 'shop' },

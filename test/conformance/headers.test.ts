@@ -7,7 +7,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const zipped = { accept: 'application/yaml', 'accept-encoding': 'gzip' };
 
 /** Section 2.4 of docs/reference/kubernetes-compatibility.md. */
-describe('headers of answers', () => {
+describe('HTTP response headers', () => {
   let server: TestApiServer;
   let api: TestClient;
   let session: ClientHttp2Session;

@@ -162,7 +162,7 @@ describe('apiserver: hostile input', function () {
     for (const socket of [...sockets, ...started]) socket.destroy();
   });
 
-  it('holds no more than a bounded part of an answer for a reader that does not read', async () => {
+  it('buffers only a bounded part of a response for a client that does not read', async () => {
     const value = 'x'.repeat(500_000);
     for (let count = 0; count < 20; count += 1) {
       await admin.send('POST', configMaps, { metadata: { name: `big-${count}` }, data: { value } });

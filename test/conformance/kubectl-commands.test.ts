@@ -169,7 +169,7 @@ describe('commands of kubectl', function () {
     for (const name of names) assert.match(table, new RegExp(`^default +${name} `, 'm'));
   });
 
-  it('replace takes a file, and starts over with --force', async () => {
+  it('replace updates an object from a file, and recreates it with --force', async () => {
     const uid = () => ask('get configmap differs -o jsonpath={.metadata.uid}');
     const before = await uid();
     assert.match(await ask('replace -f -', configMap('differs', '3')), /replaced/);
@@ -178,7 +178,7 @@ describe('commands of kubectl', function () {
     assert.notEqual(await uid(), before);
   });
 
-  it('scale sets the size, under a condition too', async () => {
+  it('scale sets the replica count, also with a precondition', async () => {
     assert.match(await ask('scale widget/one --replicas=4'), /scaled/);
     assert.equal(await ask('get widget one -o jsonpath={.spec.size}'), '4');
     const { stderr } = await kubectl.run('scale widget/one --current-replicas=9 --replicas=1'.split(' '));

@@ -8,7 +8,7 @@ const mergePatch = { 'content-type': 'application/merge-patch+json' };
 const kept = 'example.com/kept';
 
 /** Sections 2.5, 5 and 6 of docs/reference/kubernetes-compatibility.md: what takes more than one request to see. */
-describe('the life of an object', () => {
+describe('the lifecycle of an API object', () => {
   let server: TestApiServer;
   let api: TestClient;
 
@@ -42,7 +42,7 @@ describe('the life of an object', () => {
     assert.match(answer.body.message, says);
   }
 
-  it('is updated under its own uid, name and version', async () => {
+  it('is updated only with its own UID, name and resourceVersion', async () => {
     await create('own');
     const { resourceVersion } = (await api.send('GET', `${profiles}/own`)).body.metadata;
     const other = profile('own', { resourceVersion, uid: 'another' });

@@ -30,13 +30,13 @@ before(async () => {
 
 after(() => stage.close());
 
-it('loads br_netfilter, for its own bridge alone', async () => {
+it('loads br_netfilter, and enables it only for the managed bridge', async () => {
   assert(!existsSync('/proc/sys/net/bridge'));
   await stage.apply(allowing('web'));
   assert.equal(stage.run('n1', 'cat /proc/sys/net/bridge/bridge-nf-call-ip*tables'), '0\n0\n');
 });
 
-it('filters within the bridge, lets answers pass, and logs', () => {
+it('applies ACLs to traffic within the bridge, allows replies, and logs', () => {
   execFileSync('sh', ['-c', 'echo 1 >/proc/sys/net/netfilter/nf_log_all_netns']);
   for (const family of ['ipv4', 'ipv6'] as const) {
     const fates = [
@@ -49,7 +49,7 @@ it('filters within the bridge, lets answers pass, and logs', () => {
   assert.match(stage.run('n1', 'dmesg'), /muster stage Allow shop\/db ingress 1: .*SRC=10.77.0.11 /);
 });
 
-it('changes its rules in place, and forwards', async () => {
+it('updates ACL rules in place, and applies network forwards', async () => {
   await stage.apply(allowing('cache'), [served(listen4, ['cache']), served(listen6, [])]);
   assert.deepEqual([ping('web', cast.db.ipv4), ping('cache', cast.db.ipv4)], ['rejected', 'passes']);
   const fates = (['outside', 'web', 'cache'] as const).map((from) => ping(from, listen4));

@@ -34,7 +34,7 @@ before(() => {
 });
 
 describe('LUKS', () => {
-  it('is locked as a device until it is open, and as a directory until it is mounted', async () => {
+  it('reports a pool as locked until its device is opened or its directory is mounted', async () => {
     const check = (source: string) => refuseLockedPool(encryption(), { name: 'p', uid: '', source }, signal);
     for (const source of [mapped, '/srv/vault/pool'])
       await assert.rejects(check(source), /pool p is locked: the encrypted volume vault is not open/);
@@ -60,14 +60,14 @@ describe('LUKS', () => {
       }
     });
 
-  it('does not encrypt a btrfs that also has a plain disk', async () => {
+  it('does not report a btrfs pool as encrypted if it also has an unencrypted disk', async () => {
     run(`mkfs.btrfs -q -f ${mapped} ${second}; mkdir /tmp/both; mount ${mapped} /tmp/both`);
     assert.equal(await encryption().read(['/tmp/both'], signal), 'Plain');
     run('umount /tmp/both');
     for (const disk of [mapped, second]) await wipeDisk(guest.host.commands, disk, signal);
   });
 
-  it('is offered as an empty disk, and holds a Ceph OSD', async () => {
+  it('offers an open LUKS device as an empty disk, which can hold a Ceph OSD', async () => {
     const offered = (await listDisks(guest.host, signal)).find(({ names }) => names.includes(mapped));
     assert.deepEqual([offered?.type, offered?.inUse, offered?.content], ['crypt', undefined, undefined]);
     const uid = uidOf('osd');

@@ -106,7 +106,7 @@ describe('pools:', () => {
     }
   });
 
-  it('takes over a volume group only when told to, and leaves it as it was', async () => {
+  it('adopts an existing volume group only on request, and leaves it as it was', async () => {
     run(`vgcreate -s 32M their-group ${otherDisk}; lvcreate -L 32M -n theirs their-group`);
     const takeStock = () => run('lvs -o lv_name,vg_tags,vg_free their-group');
     const before = takeStock();
@@ -184,7 +184,7 @@ describe('pools:', () => {
     );
   });
 
-  it('shows nothing in a thick raw disk of what was there before, also after an interrupted growth', async () => {
+  it('exposes no earlier disk content in a thick raw disk, also after an interrupted resize', async () => {
     const used = open('raw', thick);
     await used.apply(createPool(192));
     run(

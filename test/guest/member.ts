@@ -24,7 +24,7 @@ for (const [pool, words, root] of [
       assert.match(muster('exec web -- sh -c "echo before >/letter; cat /proc/mounts"'), root);
     });
 
-    it('restores a snapshot that was taken while it ran', () => {
+    it('restores a snapshot that was taken while the container ran', () => {
       muster('snapshot web first');
       muster('exec web -- rm /letter');
       muster('restore web first');
@@ -40,7 +40,7 @@ for (const [pool, words, root] of [
   });
 }
 
-describe('a capture on ZFS', () => {
+describe('a multi-disk snapshot on ZFS', () => {
   it('keeps the order of writes across two disks', () => {
     muster('storage create ordered zfs size=1GiB');
     return checkWriteOrder(runWords, {
@@ -60,7 +60,7 @@ describe('the trash', () => {
     ],
     ['zfs', `zpool sync; zfs list -Hpo used,available muster-zfs | awk '{ print $1 + $2, $1 }'`],
   ] as const) {
-    it(`swaps a disk on ${driver}, and drops no more than a shortage needs`, () => {
+    it(`swaps a disk with its trash item on ${driver}, and purges only enough items to relieve low space`, () => {
       muster(`storage create ${driver} ${driver} size=512MiB${driver === 'lvm' ? ' volume.size=1GiB' : ''}`);
       return checkUndo(runWords, driver, (name) => {
         const [total = 0, used = 0] = run(measure).split(' ').map(Number);
@@ -69,7 +69,7 @@ describe('the trash', () => {
     });
   }
 
-  it('gives a new disk in a thick pool the space of an item', () => {
+  it('purges a trash item to free space for a new disk in a thick LVM pool', () => {
     muster('storage create thick lvm size=512MiB lvm.use_thinpool=false volume.size=300MiB');
     muster('create busybox first --storage thick');
     muster('delete first');

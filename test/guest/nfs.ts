@@ -151,7 +151,7 @@ for (const [title, { directory, nfs }] of Object.entries(nfsExports)) {
       assert.equal(await map('m1'), device);
     });
 
-    it('hands a disk over to one joiner, on the same device', async () => {
+    it('shares a mapped disk with only one move target, which keeps its block device after the handover', async () => {
       const source = await map('m1');
       const target = await join('m2');
       await put(source, 0, 1);
@@ -169,7 +169,7 @@ for (const [title, { directory, nfs }] of Object.entries(nfsExports)) {
       await assert.rejects(map('m3'), /InUse/);
     });
 
-    it('takes a disk from a holder and a joiner that still reach the server', async () => {
+    it("takes over a disk by force from a move's source and target that still reach the server", async () => {
       const former = [await map('m1'), await join('m2')] as const;
       await put(former[0], 0, 1);
       const device = await map('m3', byForce);
@@ -195,7 +195,7 @@ for (const [title, { directory, nfs }] of Object.entries(nfsExports)) {
       assert.equal(await get(await map('m1'), 0), 1);
     });
 
-    it('clones a disk at one moment while it is written to, and keeps the clone sparse', async () => {
+    it('makes a point-in-time clone of a disk that is being written to, and keeps the clone sparse', async () => {
       const device = await map('m1');
       const blocks = [0, 1, 2, 3, 20, 21, 40, 41, 42, 43, 44, 45, 62, 63];
       for (const index of blocks) await put(device, index, 1);
@@ -306,7 +306,7 @@ describe('faults:', () => {
     await eventually('an answer', 300_000, async () => assert((await driver.observe(pool, signal)).exists));
   });
 
-  it('refuses a mount that would not keep writes or locks, and a kernel that takes lost locks again', async () => {
+  it('refuses a mount that is unsafe for writes or locks, and a kernel that reacquires lost locks', async () => {
     const withOptions = (name: string, ...mountOptions: string[]) =>
       create(describePool(name, { ...nfs, mountOptions })());
     await assert.rejects(withOptions('unsafe', 'vers=4.0'), /option vers=4\.0/);

@@ -7,7 +7,7 @@ import { buildNic, buildNetwork, openParentLab, ping, type ParentLab } from '../
 const guest = useGuestHost();
 const open = { unfilteredInstances: ['*'], grants: [{ instances: ['*'], vlans: ['10-20'] }] };
 
-describe('cards on a parent:', () => {
+describe('NICs on a parent interface:', () => {
   let lab: ParentLab;
   let stock: readonly string[];
   let used: Network[] = [];
@@ -89,7 +89,7 @@ describe('cards on a parent:', () => {
     await lab.unplug('one', nic);
   });
 
-  it('macvlan: a filtered NIC gets into no VLAN by tags of its own', async () => {
+  it('macvlan: a filtered NIC cannot enter a VLAN by sending tagged frames', async () => {
     const nic = buildNic('one', await make('lan', { type: 'macvlan', parent: 'wire0' }), { name: 'net0' });
     await lab.plug('one', nic);
     const tag = 'ip link add link net0 name v10 up type vlan id 10; ip addr add 10.7.10.8/24 dev v10';
@@ -99,7 +99,7 @@ describe('cards on a parent:', () => {
     await lab.unplug('one', nic);
   });
 
-  it('macvlan: NICs share a VLAN interface, which goes with the last; one of the host’s own stays', async () => {
+  it('macvlan: NICs share a VLAN interface, which is deleted with the last NIC unless it is the host’s own', async () => {
     const network = await make('lan', { type: 'macvlan', parent: 'wire0', ...open });
     const [first, second, third] = ([10, 10, 20] as const).map((vlan, index) =>
       buildNic('one', network, { name: `net${index}`, vlan }),

@@ -40,7 +40,7 @@ describe('ceph with the module rbd', function () {
     assert.equal(runIn(twin, 'cat letter'), 'before\n');
   });
 
-  it('is fenced from a disk that is taken over, and from no other', async () => {
+  it('fences a member only from the disk that another member has taken over', async () => {
     const other = await createHost({
       commands: guest.host.commands,
       clock,

@@ -4,7 +4,7 @@ import { checkWriteOrder } from '../support/workloads/write-order.ts';
 
 const { muster, runWords } = useGuestMember(useGuestHost());
 
-describe('a capture keeps the order of writes across two disks', () => {
+describe('a multi-disk snapshot keeps the order of writes across two disks', () => {
   it('on thin and thick LVM', () => {
     muster('storage create thin lvm size=1GiB volume.size=64MiB');
     muster('storage create thick lvm size=1GiB volume.size=64MiB lvm.use_thinpool=false');

@@ -8,7 +8,10 @@ import type { PoolRef, StorageStep, VolumeOrigin } from '../../src/hostagent/sto
 import { createSmartCheck } from '../../src/hostagent/storage/health/smart-check.ts';
 import { createPoolFiles } from '../../src/hostagent/storage/pool-files.ts';
 import { listDatasets, type Dataset } from '../../src/hostagent/storage/zfs/datasets.ts';
-import { predictListingAfterChange, type DatasetChange } from '../../src/hostagent/storage/zfs/predict-listing-after-change.ts';
+import {
+  predictListingAfterChange,
+  type DatasetChange,
+} from '../../src/hostagent/storage/zfs/predict-listing-after-change.ts';
 import {
   toSnapshotCall,
   endTransfer,
@@ -138,7 +141,7 @@ function describeTransfers(): void {
   // See the limits in docs/how-to/zfs.md.
   describeWholeDisk('zfs', here, there, { mapsAcls: !release().startsWith('6.1.') });
 
-  it('sends a raw disk as streams, each snapshot by what has changed', async () => {
+  it('sends a raw disk as ZFS streams, with each snapshot as an increment', async () => {
     const disk = { diskBytes: 16 * mib };
     await here().apply({ action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' }, disk } });
     run(`head -c 4M /dev/urandom | dd of=${await findDiskOf(here(), sent)} bs=1M conv=fsync status=none`);
@@ -289,7 +292,7 @@ function describeVolumes(): void {
   beforeEach(() => pool().apply(createPool));
   afterEach(() => pool().apply(remove(web), deletePool));
 
-  it('runs a container with its own ids, and deletes no disk under it', async () => {
+  it('runs a container with its own ID range, and does not delete its disk while it runs', async () => {
     const { instances } = guest.host;
     await pool().apply(create(web, { kind: 'image', digest, image: guest.image }), {
       action: 'attachVolume',
@@ -354,7 +357,7 @@ function describeVolumes(): void {
     assert((await pool().measure()).usedBytes < 8 * mib);
   });
 
-  it('predicts the listing after each kind of change', async () => {
+  it('predicts the ZFS dataset list after each kind of change', async () => {
     const work = { files: createPoolFiles(guest.host.commands), pool: pool().pool, signal };
     const summarize = (all: readonly Dataset[]) =>
       all.map(({ path, disk, origin, hasQuota = false }) => ({ path, disk, origin, hasQuota }));
@@ -391,7 +394,7 @@ function describeVolumes(): void {
     run(`zfs destroy ${below}`);
   });
 
-  it('deletes in a pool that is full', async () => {
+  it('can delete from a pool that is full', async () => {
     await pool().apply(create(web), { action: 'createSnapshot', volume: web, snapshot: 'empty' });
     assert.match(await fill(256), /No space/);
     await pool().apply(remove(web));
@@ -424,7 +427,7 @@ function describePools(): void {
     assert.equal(await inside(web, 'cat letter'), 'kept\n');
   });
 
-  it('takes a blank disk, finds it under another name, and leaves it blank', async () => {
+  it('creates a pool on a blank disk, finds it under another device name, and wipes it on deletion', async () => {
     const settings = { zfs: { poolName: 'named', recordSize: '16KiB' } } as const;
     await open('disk', { source: disk, settings }).apply(createPool);
     assert.equal(run('zfs get -H -o value recordsize named; zpool export named'), '16K\n');
@@ -455,7 +458,7 @@ function describePools(): void {
     assert.match(run(`blkid -p ${foreign}`), /swap/);
   });
 
-  it('takes over a zpool only when it is told to, and leaves all that is not its own', async () => {
+  it('adopts an existing zpool only on request, and keeps the datasets that Muster did not create', async () => {
     run('truncate -s 128M /tmp/tank; zpool create -m none tank /tmp/tank; zfs create tank/theirs');
     await assert.rejects(open('guest', { source: 'tank' }).apply(createPool), /spec.takeOver/);
     const { apply } = open('guest', { source: 'tank', settings: { takeOver: true } });

@@ -105,7 +105,7 @@ describe("hostile input to LXD's API", function () {
   });
   after(() => member[Symbol.asyncDispose]());
 
-  it("answers every route's generated requests with an envelope, and without a fault", async () => {
+  it('answers generated requests on every route with an LXD response envelope, and without an internal error', async () => {
     const property = fc.asyncProperty(request, async ({ route: { method, path }, names, query, body }) => {
       // The instance and the profile stay for the other requests.
       fc.pre(method !== 'DELETE' || !names.some((name) => ['one', 'local'].includes(name)));

@@ -24,20 +24,20 @@ describe('the main job: three real members with the default settings', function 
     assert.equal((await readStatus())?.state, 'Running');
   });
 
-  it('executes commands in it with muster and kubectl', async () => {
+  it('executes commands in a container with muster and kubectl', async () => {
     checksum = await inside('db', 'head -c 20000000 /dev/urandom >/data; md5sum /data');
     assert.match(checksum, /^[0-9a-f]{32} +\/data$/);
     assert.equal(await cluster().kubectl(['exec', 'db', '--', 'hostname']), 'db\n');
   });
 
-  it('moves it to another member with its data', async () => {
+  it('moves a container to another member with its data', async () => {
     const target = (await readStatus())?.member === 'n2' ? 'n3' : 'n2';
     await muster(`move db --target ${target}`);
     assert.equal((await readStatus())?.member, target);
     assert.equal(await inside('db', 'md5sum /data'), checksum);
   });
 
-  it('backs it up, and restores it after its deletion', async () => {
+  it('backs up a container, and restores it after its deletion', async () => {
     await mkdir(path.join(cluster().directory, 'backups'));
     await muster('backup create nightly ~/backups --member n1');
     await muster('backup run nightly');

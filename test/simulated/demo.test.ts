@@ -144,7 +144,7 @@ describe('simulated: the demo', function () {
       );
   });
 
-  it('has touched none of them when it is removed', async () => {
+  it('has touched no external server, program or directory named in manifests by the time it is removed', async () => {
     await runPage({ file, steps: steps.slice(-1) }, { directory: at('checkout'), env });
     assert.equal(existsSync(at('checkout/.muster')), false);
     assert.equal(connections, 0);

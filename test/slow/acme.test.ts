@@ -43,7 +43,7 @@ describe('a certificate from an ACME CA', function () {
   const waitUntilShown = (name: string) =>
     eventually(`certificate for ${name}`, 20_000, () => pebble.fingerprintAt(n1(), name));
 
-  it("is fetched by HTTP-01 with LXD's keys, once the terms are agreed to", async () => {
+  it("is issued by HTTP-01 using LXD's config keys, once the terms of service are accepted", async () => {
     await pebble.resolve(domain, n1());
     await changeAcme(cluster(), { ...pebble.settings, agreeToTerms: false, domains: [domain] });
     await waitForAcme(cluster(), /^TermsNotAgreed/);

@@ -56,7 +56,7 @@ describe('cluster: the audit log of three members', function () {
     await run(ann, 'cluster evacuate n3 --dry-run');
   });
 
-  it('names a member that is off, and follows the others, and that one when it is back', async () => {
+  it("reports an offline member, streams the other members' logs, and includes the member when it returns", async () => {
     await waitForRoles(cluster(), { 'database-leader': 1, 'database-voter': 2 });
     const n3 = cluster().lab.member(3);
     await cluster().kill(n3);

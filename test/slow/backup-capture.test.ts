@@ -53,7 +53,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
   }
 
   for (const driver of ['dir', 'btrfs']) {
-    it(`at one moment, in a ${driver} pool`, async () => {
+    it(`snapshots all disks at the same point in time, in a ${driver} pool`, async () => {
       const name = `on-${driver}`;
       const volume = `data-${driver}`;
       const spec = { driver, ...(driver === 'btrfs' && { size: '256MiB' }) };
@@ -85,7 +85,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     });
   }
 
-  it('without a volume whose snapshot is refused', async () => {
+  it('omits a volume whose snapshot is refused', async () => {
     const results = await captureInstance(cluster(), 'on-dir', (real) => ({
       create: (resource, object, signal) =>
         object.metadata.name.startsWith('volume-')
@@ -96,7 +96,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     assert.equal(assertTaken(results['on-dir']).spec.group?.length, 1);
   });
 
-  it('one by one below feature level 4', async () => {
+  it('snapshots the disks sequentially below feature level 4', async () => {
     const results = await captureInstance(cluster(), 'on-dir', (real) => ({
       async get(resource, name, signal) {
         const found = await real.get(resource, name, signal);
@@ -109,7 +109,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     );
   });
 
-  it('between the commands before and after', async () => {
+  it('takes the snapshots between the pre-backup and post-backup commands', async () => {
     await setCommands({
       before: script('echo before >>/root/steps'),
       after: script('echo after >>/root/steps'),
@@ -123,7 +123,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     ['fails', 'echo no such table >&2; exit 3', /backup\.before of instance on-dir exited with 3$/],
     ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s$/],
   ] as const) {
-    it(`but not if the command before ${what}, and still runs the one after`, async () => {
+    it(`takes no snapshot if the pre-backup command ${what}, and still runs the post-backup command`, async () => {
       await setCommands({
         before: script(before),
         after: script('echo after >>/root/steps'),
@@ -139,7 +139,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     });
   }
 
-  it('in spite of failing commands on request, and warns of them', async () => {
+  it('continues despite failing hook commands if so configured, and warns of the failures', async () => {
     await setCommands({ before: script('exit 4'), after: script('exit 5'), continueOnError: true });
     for (const result of Object.values(await captureInstance(cluster(), 'on-dir'))) assertTaken(result);
     await eventually('both warnings', 30_000, async () => {
@@ -148,7 +148,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     });
   });
 
-  it('and runs the command after when musterd was killed in between', async () => {
+  it('runs the post-backup command even if musterd was killed after the pre-backup command', async () => {
     const before = script(
       'echo before >>/root/steps; [ -e /root/again ] || { touch /root/again; sleep 600; }',
     );

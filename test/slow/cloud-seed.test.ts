@@ -77,7 +77,7 @@ describe('cluster: the cloud-init seed of a container', function () {
     assert.equal(await readId('web'), after);
   });
 
-  it('is not given to a disk from 0.2.0, until that is rebuilt', async () => {
+  it('is not given to a disk created by release 0.2.0, until the instance is rebuilt', async () => {
     await inside('twin', 'rm /var/lib/muster/cloud-init-id');
     await muster('restart twin --force');
     assert.equal(await readId('twin'), '');

@@ -122,7 +122,7 @@ describe('cluster: the life of an image', function () {
     assert.deepEqual([(await readFiles('newer')).at(-1), (await readFiles('web')).at(-1)], ['two', 'one']);
   });
 
-  it('writes the templates of the version that a disk was made from', async () => {
+  it('renders the templates of the image version from which the instance was created', async () => {
     await muster('config set web user.mood=calm');
     await muster('restart web');
     assert.deepEqual(
@@ -143,7 +143,7 @@ describe('cluster: the life of an image', function () {
     await muster('image refresh ours-small');
   });
 
-  it('is collected when nobody has used it for long', async () => {
+  it('is garbage-collected after a long period without use', async () => {
     await muster('delete --force web other newer');
     await cluster().kubectl(['wait', '--for=condition=InUse=False', 'image/ours-small']);
     const { conditions = [] } = (await cluster().get(images, 'ours-small')).status ?? {};

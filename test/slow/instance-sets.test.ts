@@ -39,7 +39,7 @@ describe('slow: a set of instances', function () {
     await assert.rejects(changeTemplate({ resources: { cpus: 0 } }), /spec\.template\.spec\.resources\.cpus/);
   });
 
-  it('replaces one after the other, and halts at a template that does not work', async () => {
+  it('replaces replicas one at a time, and halts if the new template does not work', async () => {
     const fewest = await watchFewestRunning(cluster(), 'app=shop', async () => {
       await changeTemplate({ image: 'none' });
       await eventually('the halt', 60_000, async () =>

@@ -106,7 +106,7 @@ describe('cluster: bridges that span the members', function () {
     for (const address of ['198.18.7.9', '2001:db8:7::9']) await untilReaches(b, address);
   });
 
-  it('shows who has which address, and what has passed on each member', async () => {
+  it('shows the address allocations, and the traffic counters of each member', async () => {
     assert.match(
       await muster('network list-leases fabric'),
       new RegExp(`default/c +eth0 .* ${c.address} .* n3`),
@@ -127,7 +127,7 @@ describe('cluster: bridges that span the members', function () {
     await untilReaches(a, b.address, 5_000);
   });
 
-  it('gives nobody the address of an instance on another member', async () => {
+  it('does not allocate an address that an instance on another member uses', async () => {
     await cluster().apply(
       buildGuest({ name: 'thief', member: 'n2', nic: { ...nic, ipv4Address: a.address } }),
     );
@@ -177,7 +177,7 @@ describe('cluster: bridges that span the members', function () {
     assert(await isPoisoned(c), 'the same packet of a member did not arrive either');
   });
 
-  it('routes between two networks once each names the other, without translation', async () => {
+  it('routes between two networks without NAT once each lists the other as a peer', async () => {
     await applyNetwork(cluster(), 'red', { ...red, peers: ['fabric'] });
     assert.equal(await reaches(foe, c.address), false);
     await applyNetwork(cluster(), 'fabric', { ...fabric, peers: ['red'] });
@@ -192,7 +192,7 @@ describe('cluster: bridges that span the members', function () {
     assert.equal(await reaches(foe, '240.0.0.1'), false);
   });
 
-  it('detaches that NIC even if a missing profile hides it in the spec', async () => {
+  it('detaches a NIC from a revoked network even if a missing profile hides the NIC in the spec', async () => {
     const hasNic = async () => (await foe.runOurs('ip', 'link', 'show', 'eth0')).code === 0;
     assert.equal(await hasNic(), true);
     const patch = JSON.stringify({ spec: { profiles: ['missing'], devices: { eth0: null } } });

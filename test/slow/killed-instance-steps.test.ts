@@ -14,7 +14,7 @@ import { createTestHost, eventually, type TestAgent, type TestHost } from '../su
 
 const waitMs = 40_000;
 
-describe('slow: what becomes of instances', function () {
+describe('slow: instance lifecycle under agent crashes and lost state', function () {
   this.timeout(90_000);
   let host: TestHost;
   let agent: TestAgent;
@@ -167,7 +167,7 @@ describe('slow: what becomes of instances', function () {
     );
   });
 
-  it('finishes a deletion whose object is gone before', async () => {
+  it('finishes removing an instance from the host although its API object is already gone', async () => {
     await create('half');
     await untilReady('half');
     await restart('after kill');
@@ -182,7 +182,7 @@ describe('slow: what becomes of instances', function () {
     );
   });
 
-  it('continues where it was killed after it made a directory for the state', async () => {
+  it('resumes after the agent was killed right after creating the state directory', async () => {
     await create('cut');
     await untilReady('cut');
     await remove('cut');
@@ -268,7 +268,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal((await untilReady('cut')).status?.pid, status?.pid);
   });
 
-  it('leaves a stray alone while another instance has its name', async () => {
+  it('does not touch an orphaned instance while another instance has its name', async () => {
     const before = await untilReady('cut');
     await lose('cut');
     await create('cut');
@@ -283,7 +283,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal(readFileSync(join(volume, 'rootfs', 'letter.txt'), 'utf8'), 'keep me');
   });
 
-  it('stops what is placed elsewhere, also while it reboots, and keeps its disk', async () => {
+  it('stops an instance that is assigned to another member, even during a reboot, and keeps its disk', async () => {
     const [stray] = await untilStrays((found) => found?.length === 1);
     const manifest = JSON.parse(stray?.manifest ?? '{}') as Instance;
     await agent.ask({ verb: 'create', resource: instances, object: manifest });
@@ -298,7 +298,7 @@ describe('slow: what becomes of instances', function () {
     assert.equal(volumesOf('cut').length, 1);
   });
 
-  it('removes a stray with its disk on request', async () => {
+  it('removes an orphaned instance with its disk on request', async () => {
     const [stray] = await untilStrays((found) => found?.length === 1);
     const patch = { metadata: { annotations: { [discardStraysAnnotation]: stray?.id } } };
     await agent.ask({ verb: 'patch', resource: members, name: { name: 'm1' }, patch });

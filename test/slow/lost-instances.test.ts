@@ -64,7 +64,7 @@ describe('cluster: instances whose objects are lost', function () {
     });
   }
 
-  it("runs instances that one member's replica never records", async () => {
+  it("runs instances that are missing from one member's database replica", async () => {
     await applyImage(cluster());
     await place('early');
     await muster(1, 'backup', file());
@@ -132,7 +132,7 @@ describe('cluster: instances whose objects are lost', function () {
     assert.deepEqual(await readContainers(member(2)), held.containers);
   });
 
-  it('lists the lost volume, also beside a new one of its name, and keeps it while an instance runs with it', async () => {
+  it('lists an orphaned volume, even if its name is reused, and keeps it while a running instance uses it', async () => {
     await muster(2, 'volume', 'create', 'local', 'data', '--target', 'n2');
     const [id] = /volume_default_data_\S+/.exec(await muster(2, 'stray', 'list')) ?? assert.fail();
     await assert.rejects(muster(2, 'stray', 'adopt', id), /is a volume/);
@@ -143,7 +143,7 @@ describe('cluster: instances whose objects are lost', function () {
     held.volume = id;
   });
 
-  it('removes one stray with its disk on request, and leaves the other alone', async () => {
+  it('removes an orphaned instance with its disk on request, and keeps another orphaned instance', async () => {
     await muster(2, 'stray', 'discard', 'late', '--yes');
     const { default_late: _gone, ...others } = held.containers;
     assert.deepEqual(await readContainers(member(2)), others);

@@ -46,7 +46,7 @@ describe('cluster: a virtual machine', function () {
     assert.equal((await sh('cat /sys/class/net/eth0/device/features'))[multiqueueBit], '1');
   });
 
-  it('runs QEMU without rights, files or network of the host', async () => {
+  it("runs QEMU unprivileged, without access to the host's files or network", async () => {
     assert.match(
       await readFile(`/proc/${pid}/status`, 'utf8'),
       /Uid:\t\d{6,}[^]*CapEff:\t0+\n[^]*NoNewPrivs:\t1\nSeccomp:\t2\nSeccomp_filters:\t[2-9]/,
@@ -134,7 +134,7 @@ ip address del $other/32 dev eth0`;
     assert.equal(await sh('wc -c </root/big'), '2000000');
   });
 
-  it('gets a NIC while it runs, and loses it', async () => {
+  it('hotplugs and unplugs a NIC', async () => {
     await patch({
       devices: { eth1: { type: 'nic', nic: { network: 'musterbr0', isolated: true, queueLength: 77 } } },
     });
@@ -167,7 +167,7 @@ ip address del $other/32 dev eth0`;
     await untilTrue('[ ! -e /dev/sdb -a ! -e /srv/serial ]');
   });
 
-  it('gets CPUs, memory and disk while it runs, and says what has to wait', async () => {
+  it('gets more CPUs, memory and disk while it runs, and reports which changes need a restart', async () => {
     const root = (size: string) => ({ root: { type: 'disk', disk: { path: '/', pool: 'local', size } } });
     const memory = await sh('grep MemTotal /proc/meminfo');
     await patch({ resources: { cpus: 2, memory: '512MiB' }, devices: root('11GiB') });

@@ -103,7 +103,7 @@ describe('cluster: a directory of manifests', function () {
     await waitUntilReady(open(), ['more', 'web-1']);
   });
 
-  it('reports an object that the API refuses, and applies its neighbours', async () => {
+  it('reports an object that the API refuses, and applies the other objects', async () => {
     await write('mixed.yaml', [
       { ...buildInstance('bad'), spec: { image: 'busybox', devices: { card: { type: 'infiniband' } } } },
       buildInstance('good'),

@@ -45,7 +45,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     assert.equal(await inside('web', 'cat /diary'), 'start\nstop\nstart\nstop\nstart\n');
   });
 
-  it('hands its disk to nobody but the member that it moves to', async () => {
+  it("serves an instance's disk only to the target member of its move", async () => {
     const { uid = '' } = (await cluster().get(instances, 'web')).metadata;
     const query = new URLSearchParams({ uid, call: '{"kind":"offer"}' }).toString();
     const ask = (...as: readonly string[]) =>
@@ -67,7 +67,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     );
   });
 
-  it('renames it with its snapshot, also when the former name is pruned at once', async () => {
+  it('renames an instance with its snapshot, even if the old object is pruned immediately', async () => {
     const before = await cluster().get(snapshots, 'web.before');
     // It waits for its profile, so the former one still has the disk.
     await cluster().apply(buildInstance('shop', { renamedFrom: 'web', profiles: ['late'] }));
@@ -90,7 +90,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     });
   });
 
-  it('gives the disk back when the new name is deleted before a rename has ended', async () => {
+  it('returns the disk to the original instance if the new object is deleted during a rename', async () => {
     // The rename cannot end while the new name of its snapshot is taken.
     const spec = { of: { kind: 'Instance', name: 'nobody' } };
     await cluster().apply({
@@ -143,7 +143,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await muster('delete two');
   });
 
-  it('carries a forward along with a rename', async () => {
+  it('updates a network forward when its target instance is renamed', async () => {
     const { apiVersion, kind } = networkForwards;
     const spec = { network: 'lan', listenAddress: '10.68.0.10', targets: [{ instance: 'led' }] };
     await cluster().apply({ apiVersion, kind, metadata: { name: 'www' }, spec });
@@ -182,7 +182,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await muster('delete aged again');
   });
 
-  it('rebuilds it once for each request', async () => {
+  it('rebuilds an instance exactly once per request', async () => {
     await assert.rejects(muster('rebuild store'), /stop it first/);
     await muster('rebuild store --force');
     await inside('store', '[ ! -e /diary ]; touch /since');

@@ -119,7 +119,7 @@ describe('cluster: Operations', function () {
     assert.equal(await hasMark('web'), true);
   });
 
-  it('leaves the spec alone, so that a request that Git keeps there is not repeated', async () => {
+  it('rebuilds without changing the spec, so that a Git-managed spec.rebuild is not run again', async () => {
     const before = await get('web');
     await muster('rebuild web --force');
     const after = await get('web');
@@ -141,7 +141,7 @@ describe('cluster: Operations', function () {
     assert.equal(await hasMark('web'), true);
   });
 
-  it('removes a copy that cannot be created, and expires', async () => {
+  it('removes the target of a failed copy, and lets the Operation expire', async () => {
     const to = {
       name: 'broken',
       patch: { profiles: ['missing'], security: { protectedFromDeletion: true } },
@@ -180,7 +180,7 @@ describe('cluster: Operations', function () {
     assert.match(await cluster().kubectl(['get', name]), /unknown field "spec.profile"/);
   });
 
-  it('works for a role that does not know Operations, and gives it no more than it had', async () => {
+  it('works for an RBAC role without rules for Operations, and grants it no extra permissions', async () => {
     const admin = readKubeconfig(path.join(cluster().lab.member(1).dataDirectory, 'admin.kubeconfig'));
     const user = await createTenant({
       url: admin.server,

@@ -16,7 +16,7 @@ import {
 const used = ['image/busybox', 'profile/default', 'storagepool/local', 'network/musterbr0'];
 const manifests = path.join(import.meta.dirname, '..', '..', 'manifests', 'default');
 
-describe('cluster: what is deleted while an instance uses it', function () {
+describe('cluster: an object that is deleted while an instance uses it', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({ name: 'pending', subnet: 52, members: 1, prepare: applyImage });
 
@@ -53,7 +53,7 @@ describe('cluster: what is deleted while an instance uses it', function () {
     }
   });
 
-  it('refuses an instance that comes later, and says why', async () => {
+  it('cannot be used by a new instance, which reports why', async () => {
     await open().apply(buildInstance('late'));
     await eventually('refusal', 15_000, async () => {
       const { status } = await open().get(instances, 'late');

@@ -115,7 +115,7 @@ describe('daemon: renaming a member', function () {
     assert.equal((await cluster.config('n2')).name, 'west');
   });
 
-  it('is the same member under its new name: it writes its status, and takes its instances down', async () => {
+  it('still stops its instances and reports their status under its new name', async () => {
     const place = { namespace: 'default', name: 'c1' };
     await clusterApi.mergePatch(instances, place, { spec: { running: false } }, {}, signal);
     await waitUntilFound('the instance is stopped', async () => {
@@ -169,7 +169,7 @@ describe('daemon: renaming a member', function () {
     await waitForMember('west');
   });
 
-  describe('that has several hundred instances', () => {
+  describe('renaming a member that has several hundred instances', () => {
     const count = 300;
 
     before(async () => {

@@ -89,7 +89,7 @@ describe('cluster: stop and resume', function () {
     await assertAllRun(open());
   });
 
-  it('takes up what it was doing when every musterd was killed, and leaves what runs alone', async () => {
+  it('resumes pending work after every musterd was killed, and does not disturb running instances', async () => {
     const members = await open().lab.listMembers();
     const before = await readPlacements(open());
     const containers = await readAllContainers(members);

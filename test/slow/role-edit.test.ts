@@ -14,7 +14,7 @@ import { listMembers } from '../support/observers/member-roles.ts';
 
 const lonelyMs = 8_000; // a dozen elections, and none may succeed
 
-describe('cluster: removed members that meet, and roles that are edited', function () {
+describe('cluster: removed members that reconnect to each other, and manual edits of Raft roles', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'redit', subnet: 26, members: 4 });

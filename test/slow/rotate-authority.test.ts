@@ -13,7 +13,7 @@ import { eventually } from '../support/eventually.ts';
 import { findLeader } from '../support/observers/member-roles.ts';
 
 /** The kubeconfig of `cluster()` is a copy of before, as people have it; that on each host follows. */
-describe("cluster: exchanging the CA's key while a member is off", function () {
+describe('cluster: rotating the CA key while a member is offline', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'authx', subnet: 28, members: 3 });

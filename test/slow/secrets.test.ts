@@ -107,7 +107,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
     await both(async (one) => assert.match(await one.sh(script), /^440 7 8\ntmpfs\n 00 ff 0a\n.*Read-only/));
   });
 
-  it('changes files and exec at once, and the first process at the next start', async () => {
+  it('applies a changed value to files and exec immediately, and to PID 1 at the next start', async () => {
     await setSecret(2);
     await both(async (one) => {
       await untilFile(one, 2);
@@ -118,7 +118,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
     await both(async (one) => assert.deepEqual(await readFirstProcess(one), variablesOf(2)));
   });
 
-  it('keeps them over a reboot inside', async () => {
+  it('keeps the injected values when the container reboots itself', async () => {
     const before = (await system.untilReady()).status?.pid;
     await cluster().tryKubectl(['exec', 'system', '--', 'reboot', '-f']);
     await system.until('has rebooted', ({ pid }) => pid !== undefined && pid !== before);
@@ -165,7 +165,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
     );
   });
 
-  it('has them after a move', async () => {
+  it('provides the injected values after the container is moved', async () => {
     await muster('move system --target n2');
     assert.deepEqual(await readFirstProcess(system), variablesOf(3));
     await untilFile(system, 3);

@@ -90,7 +90,7 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.equal(child.exitCode, 1);
   });
 
-  it('ends with the program, also where input is left', async () => {
+  it('exits when the remote program exits, even with unread input', async () => {
     const { child } = start('exec', 'far', '--', 'sleep', '1');
     child.stdin.on('error', () => undefined).write(Buffer.alloc(64 * 1024 * 1024));
     // After 30 s the WebSocket would give up by itself.
@@ -239,7 +239,7 @@ describe('cluster: shells in an instance, through another member', function () {
     child.kill('SIGKILL');
   });
 
-  it('ends a program with its client', async () => {
+  it('terminates the remote program when its client exits', async () => {
     const { child } = start('exec', 'far', '--', 'sleep', '4321');
     await eventually('the program', 30_000, async () => assert.equal(await count('sleep 4321'), 1));
     child.kill('SIGKILL');

@@ -36,7 +36,7 @@ const base = '/apis/muster.dev/v1alpha1';
 const limitMs = 40_000;
 
 /** By the rules of kstatus: Helm, Flux and kpt go on at "Current", and give up for good at "Failed". */
-describe('cluster: who waits for an object', function () {
+describe('cluster: clients that wait for an object to become ready', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'waits', subnet: 34, members: 1, prepare: applyImage });
   let api: TestClient;
@@ -292,7 +292,7 @@ describe('cluster: who waits for an object', function () {
     },
   ];
 
-  describe('and cannot be had', () => {
+  describe('an object that cannot become ready', () => {
     const told = new Map<string, Promise<string>>();
 
     /** Answers what clients say when they give up. */

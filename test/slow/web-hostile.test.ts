@@ -59,26 +59,35 @@ describe('the web page: hostile texts', function () {
     },
   );
 
-  flow('keeps the first page when a tenant writes half a character into an Event', '', async (visit) => {
-    await cluster().apply({
-      apiVersion: 'v1',
-      kind: 'Event',
-      metadata: { name: 'half', namespace: 'default' },
-      type: 'Warning',
-      reason: 'Half',
-      lastTimestamp: '2999-01-01T00:00:00Z',
-      involvedObject: { apiVersion: instances.apiVersion, kind: 'Instance', namespace: 'default', name: 'x' },
-    });
-    // kubectl would fix it.
-    const status = await visit.page.evaluate(String.raw`fetch('/api/v1/namespaces/default/events/half', {
+  flow(
+    'still renders the start page when a tenant writes a lone surrogate into an Event',
+    '',
+    async (visit) => {
+      await cluster().apply({
+        apiVersion: 'v1',
+        kind: 'Event',
+        metadata: { name: 'half', namespace: 'default' },
+        type: 'Warning',
+        reason: 'Half',
+        lastTimestamp: '2999-01-01T00:00:00Z',
+        involvedObject: {
+          apiVersion: instances.apiVersion,
+          kind: 'Instance',
+          namespace: 'default',
+          name: 'x',
+        },
+      });
+      // kubectl would fix it.
+      const status = await visit.page.evaluate(String.raw`fetch('/api/v1/namespaces/default/events/half', {
       method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' },
       body: '{"involvedObject": {"name": "half\\ud800"}}',
     }).then(({ status }) => status)`);
-    assert.equal(status, 200);
-    await visit.see(visit.find('main'), /half|failed to render/);
-    await assertHarmless(visit);
-    await go(visit, linkToPage('events'));
-  });
+      assert.equal(status, 200);
+      await visit.see(visit.find('main'), /half|failed to render/);
+      await assertHarmless(visit);
+      await go(visit, linkToPage('events'));
+    },
+  );
 
   flow('does not stall when a guest has the terminal repeat something without end', '', async (visit) => {
     const script = String.raw`for final in b I L M S T Z; do printf 'x\033[2147483647%s' $final; done; echo; echo survived`;
@@ -100,14 +109,18 @@ describe('the web page: hostile texts', function () {
     await visit.see(visit.find('status', 'Count'), '1');
   });
 
-  flow('offers no command in which a name would be a flag', 'roles?ns=default', async (visit) => {
-    await cluster().apply({
-      apiVersion: 'rbac.authorization.k8s.io/v1',
-      kind: 'Role',
-      metadata: { name: '--all', namespace: 'default' },
-    });
-    await visit.choose('--all', 'Delete');
-    assert.doesNotMatch(await visit.find('dialog').innerText(), /kubectl/);
-    await visit.press('Delete');
-  });
+  flow(
+    'suggests no command in which an object name would be parsed as a flag',
+    'roles?ns=default',
+    async (visit) => {
+      await cluster().apply({
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'Role',
+        metadata: { name: '--all', namespace: 'default' },
+      });
+      await visit.choose('--all', 'Delete');
+      assert.doesNotMatch(await visit.find('dialog').innerText(), /kubectl/);
+      await visit.press('Delete');
+    },
+  );
 });

@@ -419,7 +419,7 @@ describe('the web page: instances', function () {
     colorScheme: 'dark',
   } as const;
   flow(
-    'shows the state, stops, starts and opens a shell on a phone, in the dark',
+    'shows the state, stops, starts and opens a shell on a phone, in dark mode',
     'instances',
     phone,
     async (visit) => {

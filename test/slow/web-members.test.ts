@@ -66,28 +66,35 @@ describe('the web page: members, and their failures', function () {
     );
   });
 
-  flow('task: empties a host with 4 clicks and the plan, and restores it', 'instances', async (visit) => {
-    const name = await on('n2');
-    await visit.click(visit.find('link', 'Members'));
-    await visit.press('Evacuate n2');
-    await visit.see(
-      visit.find('region', 'Plan to evacuate n2'),
-      new RegExp(`default/${name}\\s*Moves to n[13]\\s*It is stopped for the last copy`),
-    );
-    assert.equal((await cluster().get(members, 'n2')).spec.evacuated, undefined);
-    await visit.press('Evacuate n2');
-    await visit.see(visit.find('dialog', 'Evacuate n2?'), new RegExp(`default/${name}\\s*(Restart|Move)`));
-    await visit.press('Evacuate');
-    assert.equal(visit.clickCount, 4);
-    await visit.see(visit.find('region', 'Plan to restore n2'), new RegExp(`default/${name}\\s*Moves to n2`));
-    assert.equal(await on('n2'), 'none');
-    await visit.press('Restore n2');
-    await visit.click(visit.find('button', 'Restore', visit.find('dialog')));
-    await visit.find('region', 'Plan to evacuate n2').waitFor();
-    assert.equal(await on('n2'), name);
-    await visit.palette('evacuate n1');
-    await visit.find('button', 'Evacuate n1').waitFor();
-  });
+  flow(
+    'task: evacuates a host with 4 clicks after showing the plan, and restores it',
+    'instances',
+    async (visit) => {
+      const name = await on('n2');
+      await visit.click(visit.find('link', 'Members'));
+      await visit.press('Evacuate n2');
+      await visit.see(
+        visit.find('region', 'Plan to evacuate n2'),
+        new RegExp(`default/${name}\\s*Moves to n[13]\\s*It is stopped for the last copy`),
+      );
+      assert.equal((await cluster().get(members, 'n2')).spec.evacuated, undefined);
+      await visit.press('Evacuate n2');
+      await visit.see(visit.find('dialog', 'Evacuate n2?'), new RegExp(`default/${name}\\s*(Restart|Move)`));
+      await visit.press('Evacuate');
+      assert.equal(visit.clickCount, 4);
+      await visit.see(
+        visit.find('region', 'Plan to restore n2'),
+        new RegExp(`default/${name}\\s*Moves to n2`),
+      );
+      assert.equal(await on('n2'), 'none');
+      await visit.press('Restore n2');
+      await visit.click(visit.find('button', 'Restore', visit.find('dialog')));
+      await visit.find('region', 'Plan to evacuate n2').waitFor();
+      assert.equal(await on('n2'), name);
+      await visit.palette('evacuate n1');
+      await visit.find('button', 'Evacuate n1').waitFor();
+    },
+  );
 
   flow('gives the command that adds a member, and removes one after its plan', 'members', async (visit) => {
     await visit.press('Add member');

@@ -55,7 +55,7 @@ describe('smoke: backups of real disks', function () {
     assert.match(await finish('eves'), /^Rejected/);
   });
 
-  it('brings back a deleted instance with its volume, its image and its whole disks', async () => {
+  it('restores a deleted instance with its volume, its image and all disk content', async () => {
     await cluster().kubectl(['delete', 'instance/web', 'storagevolume/data']);
     await muster('backup run nightly');
     await cluster().kubectl(['delete', 'image/busybox']);

@@ -141,7 +141,7 @@ describe('smoke: BGP, against a router of FRR', function () {
     router.dispose();
   });
 
-  it('reports which password it lacks, and announces a subnet without NAT once it has that', async () => {
+  it('reports a missing BGP password, and announces a subnet without NAT once the password exists', async () => {
     await patch(networks, 'muster0', { ipv4: { nat: false }, bgp: { asn: 65_000, peers: [peer] } });
     await untilSessions('muster0', /"Failed".*needs the key top/);
     const metadata = { name: 'bgp-passwords', namespace: 'muster-system' };

@@ -53,7 +53,7 @@ describe('smoke: a host with a wrong clock', function () {
     await muster(`snapshot ${name} weekly --expiry 7d`);
   }
 
-  it('erases nothing after a jump that a single member cannot account for', async () => {
+  it('deletes no expired data after a clock jump that a single member cannot verify', async () => {
     await keepSomething('web');
     await restart(40);
     await untilSays('ClockJumped');
@@ -61,7 +61,7 @@ describe('smoke: a host with a wrong clock', function () {
     assert.deepEqual(await countKept(), [1, 1]);
   });
 
-  it('takes the time that the administrator confirms, and reissues what is then not valid yet', async () => {
+  it('accepts the time that the administrator confirms, and reissues certificates that are not yet valid', async () => {
     await restart(4_000);
     await eventually('certificates of that time', 60_000, () => {
       rmSync(pathOf('records/clock.json'), { force: true });
@@ -79,7 +79,7 @@ describe('smoke: a host with a wrong clock', function () {
     await untilSays('ClockTrusted');
   });
 
-  it('uses the time of the majority, and neither erases nor signs by its own', async () => {
+  it("uses the majority's time, not the local clock, to expire data and sign certificates", async () => {
     await cluster().lab.up(3);
     await writeContexts(cluster());
     await muster('delete --purge web');

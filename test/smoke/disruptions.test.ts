@@ -6,7 +6,7 @@ describe('smoke: two disruptions of one instance', function () {
   this.timeout(3 * clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'smpairs', subnet: 68, members: 3, prepare: prepareDisruptions });
 
-  it('carries them out one after the other, or refuses the second and names the holder', () =>
+  it('runs the disruptions sequentially, or refuses the second and names the one in progress', () =>
     runPairs(cluster(), [
       ['move', 'Copying', 'rebuild by spec'],
       ['move', 'Copying', 'rename'],

@@ -66,7 +66,7 @@ describe('smoke: draining and liveness', function () {
     await request;
   });
 
-  it('lets a member acknowledge only for itself', async () => {
+  it('lets a member acknowledge a drain only on its own behalf', async () => {
     const words =
       'patch networkforward/web --subresource=status --type=merge --as=system:member:n1 --as-group=system:members -p';
     await assert.rejects(

@@ -10,7 +10,7 @@ import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { applyNetwork } from '../support/workloads/networks.ts';
 
-describe('smoke: a host that others change', function () {
+describe('smoke: configuration drift on a host', function () {
   this.timeout(2 * clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({ name: 'drift', subnet: 118, members: 2, prepare: applyImage });
@@ -32,7 +32,7 @@ describe('smoke: a host that others change', function () {
     cluster().kubectl(['patch', 'network', 'wide', '--type=merge', '-p', JSON.stringify({ spec })]);
   let before: HostFacts;
 
-  it('restores each thing that a network, an ACL and an instance have set', async () => {
+  it('restores all host configuration that belongs to a network, an ACL and an instance', async () => {
     before = await listHostFacts(host(), []);
     await applyNetwork(cluster(), 'wide', { type: 'bridge', bridge: { mode: 'vxlan' } });
     await cluster().apply({
@@ -67,7 +67,7 @@ describe('smoke: a host that others change', function () {
     await cluster().kubectl(['delete', 'networkacl', 'closed']);
   });
 
-  it('names the members and the port of a tunnel that a firewall drops, or only its full packets', async () => {
+  it('reports the members and port of a tunnel when a firewall drops all packets, or only full-MTU packets', async () => {
     const filter = (rule: string) =>
       onHost(
         `nft 'table inet host; flush table inet host; table inet host { chain input { type filter hook input priority 0; ${rule}; }; }'`,

@@ -70,7 +70,7 @@ describe('smoke: encrypted tunnels', function () {
     return text;
   }
 
-  it('shows the marker in clear text without encryption', async () => {
+  it('exposes a test payload in clear text on the underlay when encryption is off', async () => {
     await applyNetwork(cluster(), 'fabric', { type: 'bridge', bridge: { mode: 'vxlan' } });
     const nic = { network: 'fabric' };
     [web, db] = await launchGuests(cluster(), [
@@ -107,7 +107,7 @@ describe('smoke: encrypted tunnels', function () {
     );
   });
 
-  it('never shows it with encryption, also while a member and its WireGuard restart', async () => {
+  it('never exposes a test payload when encryption is on, even while a member and its WireGuard restart', async () => {
     const text = await capture(async () => {
       const member = cluster().lab.member(2);
       await cluster().kill(member);

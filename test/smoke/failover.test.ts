@@ -19,7 +19,7 @@ import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
 import { assertNeverTwice, letIn, untilStates } from '../support/workloads/replication.ts';
 
-describe('smoke: a standby takes over when it has switched the leader off', function () {
+describe('smoke: automatic failover to a standby cluster after it fences the leader cluster', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
     a: { name: 'xfoa', subnet: 164, members: 1, prepare: applyImage },
@@ -94,7 +94,7 @@ describe('smoke: a standby takes over when it has switched the leader off', func
     await runMuster(a, ['restart', 'web']);
   });
 
-  it('promotes nothing over a cut link while the device does not answer', async () => {
+  it('does not promote the standby while the link is down and the fence device does not respond', async () => {
     await wire('down');
     await untilSaid(/^Waiting/);
     await secret('delete', 'secret', 'pdu');
@@ -136,7 +136,7 @@ describe('smoke: a standby takes over when it has switched the leader off', func
     assertNeverTwice(open(), 'web');
   });
 
-  it('starts nothing on a host that is switched on again, with the link or without', async () => {
+  it('starts no instance on a fenced host that is powered on again, whether the link is up or down', async () => {
     const { a } = open();
     await writeFile(plug(), 'on');
     await a.lab.start(a.lab.member(1));

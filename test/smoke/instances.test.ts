@@ -44,7 +44,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     assert.equal(await inside('mover', 'cat /diary'), 'start\nstart');
   });
 
-  it('copies one to another member, and renames the copy', async () => {
+  it('copies a container to another member, and renames the copy', async () => {
     const assertHasData = await launchWithData('original', 'fast');
     await muster('copy original twin --target n2');
     await muster('rename twin renamed');
@@ -55,7 +55,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     await assertHasData('original');
   });
 
-  it('publishes one as an image, and rebuilds it from its own', async () => {
+  it('publishes a container as an image, and rebuilds the container from its original image', async () => {
     const assertHasData = await launchWithData('golden');
     await muster('publish golden --alias golden');
     await muster('launch golden cast --target n2');
@@ -64,7 +64,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     assert.equal(await inside('golden', 'ls /root'), '');
   });
 
-  it('exports one with its snapshot, and imports it after its deletion', async () => {
+  it('exports a container with its snapshot, and imports it after its deletion', async () => {
     const assertHasData = await launchWithData('packed');
     await inside('packed', 'echo early >/root/note');
     await muster('snapshot packed early');
@@ -97,7 +97,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     assert.equal(await inside('on-n1', 'cat /srv/note'), 'first');
   });
 
-  it('gives one a Secret as a variable and as a file, and follows a change', async () => {
+  it('injects a Secret into a container as a variable and as a file, and propagates a change', async () => {
     const env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
     const files = [{ path: '/run/secrets', secretRef: { name: 'db' } }];
     await cluster().apply(
@@ -176,7 +176,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     };
   }
 
-  it('launches, snapshots, restores and moves one with lxc', async () => {
+  it('launches, snapshots, restores and moves a container with lxc', async () => {
     const side = describeLxc();
     for (const line of [
       'lxc launch busybox classic --target n1',

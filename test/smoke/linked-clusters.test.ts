@@ -8,7 +8,7 @@ import { applyImage } from '../support/workloads/instances.ts';
 import { launchDiarist, runInside } from '../support/workloads/moves.ts';
 import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support/workloads/replication.ts';
 
-describe('smoke: an instance goes to a linked cluster', function () {
+describe('smoke: transferring an instance to a linked cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useLinkedClusters({
     a: { name: 'xmova', subnet: 43, members: 1, prepare: applyImage },

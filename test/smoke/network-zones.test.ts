@@ -18,7 +18,7 @@ const nic = { network: 'fabric' };
 const secondaryPort = 5_300;
 
 /** A real secondary runs on the host of n2, and has n1 for its primary. */
-describe('smoke: zones for servers outside', function () {
+describe('smoke: DNS zones served to external DNS servers', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({ name: 'zones', subnet: 161, members: 2, prepare: applyImage });
@@ -52,7 +52,7 @@ describe('smoke: zones for servers outside', function () {
     });
   const untilServed = (name: string) => untilSays(name, /created on 2 members/);
 
-  it('reports which key it lacks, and serves the zone once that is there', async () => {
+  it('reports a missing TSIG key, and serves the zone once the key exists', async () => {
     await applyNetwork(cluster(), 'fabric', {
       type: 'bridge',
       bridge: { mode: 'vxlan' },
@@ -142,7 +142,7 @@ zone:
     await cleanUp.disposeAsync();
   });
 
-  it('serves what it had while a record is wrong, and reports it', async () => {
+  it('keeps serving the last valid zone while a record is invalid, and reports the record', async () => {
     await applyZone('example.org', { records: [{ name: 'www', type: 'A', value: 'no address' }] });
     await untilSays('example.org', /is invalid for its type/);
     assert.match(await dig(primary(), '+short www.example.org'), /web\.default/);
@@ -151,7 +151,7 @@ zone:
     assert.equal(await dig(primary(), '+short web.example.org'), `${web.address}\n`);
   });
 
-  it('answers while musterd is away, and leaves nothing of a zone that was deleted meanwhile', async () => {
+  it('answers queries while musterd is down, and cleans up a zone that was deleted meanwhile', async () => {
     await cluster().kill(cluster().lab.member(2));
     assert.equal(await dig(primary(2), '+short web.example.org'), `${web.address}\n`);
     await cluster().kubectl(['delete', 'networkzones', '--all']);

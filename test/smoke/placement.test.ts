@@ -13,7 +13,7 @@ import { applyImage, buildInstance, buildList } from '../support/workloads/insta
 
 const waits = '-';
 
-describe('smoke: where instances go', function () {
+describe('smoke: instance placement', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'placing', subnet: 152, members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
@@ -116,7 +116,7 @@ describe('smoke: where instances go', function () {
     });
   });
 
-  it('refuses a placement group without a rule, and knows none of another namespace', async () => {
+  it('refuses a placement group without a rule, and does not resolve a group of another namespace', async () => {
     const group = buildGroup('theirs', { policy: 'spread', rigor: 'strict' });
     await assert.rejects(cluster().apply({ ...group, spec: { policy: 'spread' } }), /spec.rigor: Required/);
     await cluster().apply({ ...group, metadata: { name: 'theirs', namespace: 'muster-system' } });

@@ -99,14 +99,14 @@ describe('smoke: the loss of the quorum', function () {
     await cluster().kubectl(['create', 'configmap', 'after'], { member: 3 });
   });
 
-  it('rebuilds the replica of the member that formed a majority with the lost one', async () => {
+  it('rebuilds the database replica of a member that had formed a majority with the lost member', async () => {
     await cluster().lab.start(member(2));
     await waitForReplica(member(2));
     await assertServesAfter(2);
     assert.equal((await listSetAside(member(2))).length, 1);
   });
 
-  it("treats an old copy of that member's data as a replica to rebuild", async () => {
+  it('rebuilds the database replica of a member that starts from an old copy of its data', async () => {
     await stopMember(member(2));
     await rm(path.join(member(2).dataDirectory, 'dqlite'), { recursive: true });
     await copyIdentity(path.join(cluster().directory, 'n2-before'), member(2).dataDirectory);

@@ -75,7 +75,7 @@ describe('smoke: what the cluster survives', function () {
     );
   });
 
-  it('reports whether an instance or a set that must survive would', async () => {
+  it('reports whether an instance or InstanceSet with mustSurvive would survive a failure', async () => {
     const spec = { replicas: 1, mustSurvive: {}, template: { spec: { image: 'busybox' } } };
     await cluster().apply({
       apiVersion: instanceSets.apiVersion,
@@ -138,11 +138,11 @@ describe('smoke: what the cluster survives', function () {
     );
   }
 
-  it('starts them in order after all members were killed at once, and heals nothing of a late one', async () => {
+  it('starts instances in order after all members were killed, and does not fail over from a late member', async () => {
     await powerCycle();
   });
 
-  it('stops them in reverse order for a shutdown, and starts them again when it is cancelled', async () => {
+  it('stops instances in reverse order for a cluster shutdown, and restarts them if it is cancelled', async () => {
     const done = attempt('cluster shutdown --yes');
     const stopped: string[] = [];
     await eventually('all are stopped', 90_000, async () => {

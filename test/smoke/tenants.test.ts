@@ -26,7 +26,7 @@ describe('smoke: two tenants on one member', function () {
     await blue.muster(['exec', 'web', '--', 'sh', '-c', 'echo saved >/data/mark']);
   });
 
-  it("keeps and records one tenant's output while another's commands print all that they may", async () => {
+  it("records one tenant's command output while another tenant's commands reach their output limit", async () => {
     const read = async (url: string) => String((await connectLxd(cluster()).send('GET', url)).bytes);
     const first = await runRecorded(cluster(), blue, 'web', 'echo kept');
     const print = 'dd if=/dev/zero bs=1M count=16 2>/dev/null';
@@ -41,7 +41,7 @@ describe('smoke: two tenants on one member', function () {
     assert.match(String(failures[0]?.reason), /running commands of project red use its share/);
   });
 
-  it("restores one tenant's volume while more restores of another wait than there are workers", async () => {
+  it("restores one tenant's volume while another tenant has queued more restores than there are workers", async () => {
     const place = path.join(cluster().directory, 'backups');
     await mkdir(place);
     await runMuster(cluster(), ['backup', 'create', 'nightly', place, '--backup-format', 'full']);

@@ -106,7 +106,9 @@ describe('smoke: features together', function () {
     }
     await muster('profile device add app eth0 nic network=musterbr0 limits.ingress=10Mbit');
     const known = await cluster().list(profiles);
-    const { devices } = expandWithExistingProfiles(last, (name) => known.find(({ metadata }) => metadata.name === name));
+    const { devices } = expandWithExistingProfiles(last, (name) =>
+      known.find(({ metadata }) => metadata.name === name),
+    );
     assert.equal(devices.get('eth0')?.nic?.ingressLimit, '10Mbit');
   });
 
@@ -132,7 +134,7 @@ describe('smoke: features together', function () {
     assert.equal(await inside('db', 'cat /data/mark'), 'new');
   });
 
-  it('gives a set the replicas that a restore or an orphaning deletion has left', async () => {
+  it('lets an InstanceSet adopt the replicas left by a restore or by an orphaning deletion', async () => {
     const template = { spec: { image: 'busybox', boot: { stopSeconds: 0 } } };
     const set = buildObject('InstanceSet', 'db', { replicas: 1, template });
     await cluster().apply(set);
@@ -151,7 +153,7 @@ describe('smoke: features together', function () {
     assert.equal((await cluster().get(instances, 'db-0')).metadata.ownerReferences?.length, 1);
   });
 
-  it('keeps a target whose move is refused in its forward, and drops one that is cut off', async () => {
+  it('keeps an instance whose move is refused as a forward target, and drops one whose NIC is disconnected', async () => {
     const grants = [{ instances: ['default/*'], listenAddresses: ['10.68.1.0/28'] }];
     await applyNetwork(cluster(), 'lan', {
       type: 'bridge',
@@ -190,7 +192,7 @@ describe('smoke: features together', function () {
     await muster('cluster restore n1 --yes');
   });
 
-  it('serves while its disk is copied, and returns home under a new name', async () => {
+  it('keeps an instance serving while its disk is copied, and moves it back to its member after a rename', async () => {
     await muster('launch busybox away --target n2 -c boot.host_shutdown_timeout=0');
     await using api = cluster().openApi(1);
     const { resourceVersion } = await api.list(instances, {}, neverAborted);

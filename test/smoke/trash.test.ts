@@ -170,7 +170,7 @@ describe('smoke: the trash of a new cluster', function () {
     await untilReads('frail', '/mark', 'frail\n');
   });
 
-  it('swaps a disk on btrfs, and drops no more than a shortage needs', async () => {
+  it('swaps a btrfs disk with its version in the trash, and purges only enough trash to free the needed space', async () => {
     await muster('storage create small btrfs size=512MiB');
     await checkUndo(
       (words) => runMuster(cluster(), words),
@@ -203,7 +203,7 @@ describe('smoke: the trash of a new cluster', function () {
     );
   });
 
-  it('refuses an item that a user has written', async () => {
+  it('refuses a trash item that a user has created directly', async () => {
     const [item] = await listItems();
     const forged = {
       apiVersion: trashItems.apiVersion,

@@ -10,7 +10,7 @@ import { lxdPrograms } from '../support/old-hosts/old-programs.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { applyNetwork, launchGuests, untilReaches, type Guest } from '../support/workloads/networks.ts';
 
-describe('smoke: two unlike hosts, and a leader that becomes their witness', function () {
+describe('smoke: two differently configured hosts, and a leader that becomes their witness', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({ name: 'smwit', subnet: 83, members: 3, prepare: applyImage });
@@ -36,7 +36,7 @@ describe('smoke: two unlike hosts, and a leader that becomes their witness', fun
     });
   });
 
-  it('connects instances on two members through a fan', async () => {
+  it('connects instances on two members through a fan network', async () => {
     await applyNetwork(cluster(), 'fan', { type: 'bridge', bridge: { mode: 'fan' } });
     const nic = { network: 'fan' };
     [web, db] = await launchGuests(cluster(), [
@@ -53,7 +53,7 @@ describe('smoke: two unlike hosts, and a leader that becomes their witness', fun
     await untilReaches(web, `-s 1422 ${db.address}`, 60_000);
   });
 
-  it('refuses the role for a member that has an instance', async () => {
+  it('refuses the witness role for a member that has an instance', async () => {
     assert.match(await refusalOf('cluster role add n2 witness'), /still needed by Instance default\/web/);
   });
 
@@ -87,7 +87,7 @@ describe('smoke: two unlike hosts, and a leader that becomes their witness', fun
     await lxc('storage delete own');
   });
 
-  it('creates everything again without the role', async () => {
+  it("recreates a member's local resources when its witness role is removed", async () => {
     await muster('cluster role remove n1 witness');
     await untilPartsOn(['n1', 'n2', 'n3']);
   });

@@ -76,7 +76,7 @@ describe('consensus, timing', function () {
     }
   });
 
-  it('refuses in time on every member when no majority answers, and reads its cache', async () => {
+  it('rejects requests promptly on every member without quorum, and still serves cached reads', async () => {
     const leader = await cluster.leader();
     await mustCommit(leader.consensus.store, [put('/minority', '1')]);
     await Promise.all(cluster.members.map(({ consensus }) => consensus.store.readBarrier(answerLimit())));

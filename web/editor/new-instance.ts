@@ -3,7 +3,11 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
 import { ignoreReasons } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { nameRemoteImage, parseRemoteImageRef, imageTypeForVmFlag } from '../../src/api/image/remote-image-ref.ts';
+import {
+  nameRemoteImage,
+  parseRemoteImageRef,
+  imageTypeForVmFlag,
+} from '../../src/api/image/remote-image-ref.ts';
 import { withoutMacAndIpAddresses } from '../../src/api/instance/without-one-shot-requests.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { readQuery } from '../api/address.ts';

@@ -43,7 +43,8 @@ function listDeclared(
   getProfile: (name: string) => Profile | undefined,
 ): readonly Named[] {
   const instance = object.kind === 'Instance' ? (object as Instance) : undefined; // `kind` was checked
-  const whole = instance && withInheritedReferences(instance, expandWithExistingProfiles(instance, getProfile).devices);
+  const whole =
+    instance && withInheritedReferences(instance, expandWithExistingProfiles(instance, getProfile).devices);
   // Its member comes first, as the most likely cause of a problem.
   return ['status', 'spec']
     .flatMap((part) =>

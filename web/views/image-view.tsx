@@ -4,7 +4,11 @@ import { imageType } from '../../src/api/defaults.ts';
 import type { Image } from '../../src/api/generated/image.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
 import { formatImageSource } from '../../src/api/image/image-source.ts';
-import { nameRemoteImage, parseRemoteImageRef, imageTypeForVmFlag } from '../../src/api/image/remote-image-ref.ts';
+import {
+  nameRemoteImage,
+  parseRemoteImageRef,
+  imageTypeForVmFlag,
+} from '../../src/api/image/remote-image-ref.ts';
 import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';

@@ -198,7 +198,9 @@ function listed(
   name: string | undefined,
   asked: string,
 ): readonly Violation[] {
-  return name === undefined || (withRestrictionDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
+  return name === undefined || (withRestrictionDefaults(allowed)[rule]?.includes(name) ?? true)
+    ? []
+    : [{ rule, asked }];
 }
 
 /** The defaults are LXD's, except that LXD has no key for a TPM. An absent list allows everything. */

@@ -1,7 +1,13 @@
 import { findCondition } from '../conditions.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 import { readyCondition } from '../report-condition.ts';
-import { type Capture, combineCaptures, findInconsistency, isCaptureTorn, tornCaptureMessage } from './consistency.ts';
+import {
+  type Capture,
+  combineCaptures,
+  findInconsistency,
+  isCaptureTorn,
+  tornCaptureMessage,
+} from './consistency.ts';
 
 export type CaptureState =
   | { readonly kind: 'taking' }

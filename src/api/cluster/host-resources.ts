@@ -41,6 +41,11 @@ export interface HostInterface {
 }
 
 /** Returns the query of a DELETE on that subresource, which wipes a disk only if it is unchanged since the user saw it. */
-export function buildDiskWipeQuery({ path, serial, sizeBytes, content = '' }: HostDisk): Record<string, string> {
+export function buildDiskWipeQuery({
+  path,
+  serial,
+  sizeBytes,
+  content = '',
+}: HostDisk): Record<string, string> {
   return { disk: path, serial, sizeBytes: String(sizeBytes), content };
 }

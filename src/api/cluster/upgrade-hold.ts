@@ -80,7 +80,10 @@ export interface UpgradeHoldReport extends UpgradeHold {
 }
 
 /** For clients. Reads the members too, because `status.upgradeHold` is missing or stale under a leader of 0.4.0. */
-export function findUpgradeHold(cluster: Cluster | undefined, members: readonly Member[]): UpgradeHoldReport | undefined {
+export function findUpgradeHold(
+  cluster: Cluster | undefined,
+  members: readonly Member[],
+): UpgradeHoldReport | undefined {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
   const known =
     featureLevel === lastAutomaticLevel && upgradeHold === undefined ? inferLevels(members) : members;

@@ -45,7 +45,10 @@ export function findUpgradeRefusal(members: readonly Member[], allowDowntime: bo
  * Returns the remaining members in upgrade order. A witness comes first, because a failed update stops no instance there. The
  * leader comes last, so that the leadership changes only once.
  */
-export function orderMembersForUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
+export function orderMembersForUpgrade(
+  members: readonly Member[],
+  done: readonly string[],
+): readonly Member[] {
   const leads = ({ status }: Member): number => Number(status?.roles?.includes('database-leader') === true);
   return members
     .filter(({ metadata }) => !done.includes(metadata.name))

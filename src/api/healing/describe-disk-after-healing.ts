@@ -1,7 +1,11 @@
 import type { InstanceStatusHealed } from '../generated/instance.ts';
 
 /** Describes the disk with which a healed instance continued. Completes "it is …". */
-export function describeDiskAfterHealing({ disk = 'Image', from, copiedAt = '' }: InstanceStatusHealed): string {
+export function describeDiskAfterHealing({
+  disk = 'Image',
+  from,
+  copiedAt = '',
+}: InstanceStatusHealed): string {
   switch (disk) {
     case 'Image':
       return `recreated from its image; its disk on ${from} was abandoned`;

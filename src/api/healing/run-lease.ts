@@ -43,7 +43,10 @@ export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: numbe
  * Whether the instance was restarted from a standby copy after `epoch`. The disk of that epoch may hold writes that
  * exist nowhere else.
  */
-export function isHealedFromStandbySince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
+export function isHealedFromStandbySince(
+  { status }: Pick<Instance, 'status'>,
+  epoch: number | undefined,
+): boolean {
   return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }
 

@@ -83,7 +83,11 @@ export function findFreshUntilMs({
   spec,
   status: { member, pid, standby } = {},
 }: Instance): number | undefined {
-  if (spec.standby === undefined || standby?.copy === undefined || locateStandbyCopy(standby)?.member === member)
+  if (
+    spec.standby === undefined ||
+    standby?.copy === undefined ||
+    locateStandbyCopy(standby)?.member === member
+  )
     return undefined;
   // The last copy of a shutdown has all the data, however long the hosts stay off.
   if (standby.copy.shutdown !== undefined && pid === undefined) return Infinity;

@@ -1,6 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Cluster } from '../generated/cluster.ts';
-import { type HostAccessDenial, type HostGrant, findHostAccess, listDeniedHostAccess, isGrantFor } from './host-access.ts';
+import {
+  type HostAccessDenial,
+  type HostGrant,
+  findHostAccess,
+  listDeniedHostAccess,
+  isGrantFor,
+} from './host-access.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
 import { expandWithExistingProfiles } from './expand-instance.ts';
@@ -30,11 +36,16 @@ export function listUngrantedHostAccess(
   instance: Instance,
   known: readonly Profile[],
 ): readonly HostAccessDenial[] {
-  const expanded = expandWithExistingProfiles(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  const expanded = expandWithExistingProfiles(instance, (name) =>
+    known.find(({ metadata }) => metadata.name === name),
+  );
   return listDeniedHostAccess(expanded, findHostAccess(cluster, instance.metadata));
 }
 
-export function isDenialInList({ field, entry }: HostAccessDenial, others: readonly HostAccessDenial[]): boolean {
+export function isDenialInList(
+  { field, entry }: HostAccessDenial,
+  others: readonly HostAccessDenial[],
+): boolean {
   return others.some((other) => other.field === field && other.entry === entry);
 }
 

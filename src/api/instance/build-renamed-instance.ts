@@ -33,7 +33,9 @@ export function findRenameLoss(former: Instance): string | undefined {
   const { name, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined) return `${name} belongs to ${owner.kind} ${owner.name}, which tracks it by name`;
   // A rename during a restore would give the new instance the spec from before the restore. It would also lose `spec.hold`.
-  const claim = findBackupRestoreClaim(former) ?? (former.spec.hold === undefined ? undefined : findDisruptionClaim(former));
+  const claim =
+    findBackupRestoreClaim(former) ??
+    (former.spec.hold === undefined ? undefined : findDisruptionClaim(former));
   if (claim !== undefined) return `${name} is claimed by ${claim.holder}`;
   const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findPendingDiskRequests(former));
   return due && `a ${due} of ${name} is pending and would be lost; wait for it, or remove spec.${due}`;

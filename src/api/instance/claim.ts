@@ -70,7 +70,10 @@ export function describeClaim(claim: DisruptionClaim): string {
 /** Returns the claim that keeps the member from replacing the disk for a request in the spec. */
 export function findConflictingDiskClaim(instance: Claimable): DisruptionClaim | undefined {
   // A move blocks this only until its handover. Replacing the disk afterwards may be what lets the instance start.
-  return findBackupRestoreClaim(instance) ?? findMove(instance, (move) => !isMoveWaitingForClaim(move) && !isHandedOver(move));
+  return (
+    findBackupRestoreClaim(instance) ??
+    findMove(instance, (move) => !isMoveWaitingForClaim(move) && !isHandedOver(move))
+  );
 }
 
 /**
@@ -81,7 +84,9 @@ export function findActiveMove({ metadata, status }: Claimable): Move | undefine
   if (metadata.deletionTimestamp !== undefined) return undefined;
   const { move, state = '' } = status ?? {};
   const isStuck = isHandedOver(move)
-    ? ['Error', 'Pending', 'Unknown'].includes(state) || isTrue(status, 'Stalled') || mustStayStopped({ status })
+    ? ['Error', 'Pending', 'Unknown'].includes(state) ||
+      isTrue(status, 'Stalled') ||
+      mustStayStopped({ status })
     : move?.reason === 'Requested' && move.phase === 'Pending';
   return isStuck ? undefined : move;
 }
@@ -106,7 +111,9 @@ function findHealing({ status }: Claimable): DisruptionClaim | undefined {
     : undefined;
 }
 
-function findRename({ status: { imageDigest, renamedFrom, renamedTo } = {} }: Claimable): DisruptionClaim | undefined {
+function findRename({
+  status: { imageDigest, renamedFrom, renamedTo } = {},
+}: Claimable): DisruptionClaim | undefined {
   if (renamedTo !== undefined)
     return { action: 'Rename', holder: `its rename to ${renamedTo.name}`, keepsStopped: true };
   return renamedFrom !== undefined && imageDigest === undefined
@@ -132,7 +139,8 @@ function findDiskWork(instance: Claimable): DisruptionClaim | undefined {
   const { metadata, status } = instance;
   if (status?.imageDigest === undefined) return undefined;
   const { message = '', observedGeneration, reason } = findCondition(status, 'Prepared') ?? {};
-  const isWorking = reason === 'Preparing' && status.awaitsDefinition !== true && !isAwaitsDefinitionMessage({ message });
+  const isWorking =
+    reason === 'Preparing' && status.awaitsDefinition !== true && !isAwaitsDefinitionMessage({ message });
   const { rebuild, restore } = findPendingDiskRequests(instance);
   if ((rebuild ?? restore) === undefined)
     return isWorking && status.member !== undefined

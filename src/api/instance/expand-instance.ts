@@ -74,9 +74,7 @@ export function expandWithExistingProfiles(
     const device = devices.get(name);
     if (device?.nic !== undefined) devices.set(name, { ...device, nic: { hwaddr, ...device.nic } });
   }
-  const usual = isMachine
-    ? { cpus: vmDefaults.cpus, memory: `${vmDefaults.memoryBytes}` }
-    : undefined;
+  const usual = isMachine ? { cpus: vmDefaults.cpus, memory: `${vmDefaults.memoryBytes}` } : undefined;
   const migration = mix(layers.map((layer) => layer.migration));
   return {
     resources: mix<InstanceResources>([usual, ...layers.map((layer) => layer.resources)]),

@@ -135,7 +135,12 @@ type RequestedSettings = Pick<
   'devices' | 'isMachine' | 'linux' | 'raw' | 'resources' | 'security'
 >;
 
-function deny(isDenied: boolean, what: string, field: HostAccessDenial['field'], entry?: string): readonly HostAccessDenial[] {
+function deny(
+  isDenied: boolean,
+  what: string,
+  field: HostAccessDenial['field'],
+  entry?: string,
+): readonly HostAccessDenial[] {
   return isDenied ? [{ what, field, ...(entry !== undefined && { entry }) }] : [];
 }
 
@@ -197,7 +202,10 @@ function listDeniedAddress(
   return deny(!isGranted, `the address ${address}`, 'addresses', address);
 }
 
-function listDeniedKernel({ linux, raw = {} }: RequestedSettings, access: HostAccess): readonly HostAccessDenial[] {
+function listDeniedKernel(
+  { linux, raw = {} }: RequestedSettings,
+  access: HostAccess,
+): readonly HostAccessDenial[] {
   // modprobe treats dashes and underscores as equivalent.
   const modules = access.kernelModules.map((name) => name.replaceAll('-', '_'));
   const grantsModule = (name: string): boolean => modules.some((one) => fits(one, name.replaceAll('-', '_')));
@@ -223,7 +231,10 @@ function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): read
 }
 
 /** Returns the host resources that an instance requests but was not granted. */
-export function listDeniedHostAccess(asked: RequestedSettings, access: HostAccess): readonly HostAccessDenial[] {
+export function listDeniedHostAccess(
+  asked: RequestedSettings,
+  access: HostAccess,
+): readonly HostAccessDenial[] {
   const { devices, isMachine = false, resources, security } = asked;
   // A VM's TPM is not a host resource, so it needs no grant.
   const granted = { ...access, tpm: access.tpm || isMachine };

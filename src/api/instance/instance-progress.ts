@@ -6,7 +6,12 @@ import { heldStoppedReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
 import { readyCondition } from '../report-condition.ts';
-import { hasEphemeralInstanceEnded, isAutostartOverridden, isExitStatusOverridden, shouldRun } from './should-run.ts';
+import {
+  hasEphemeralInstanceEnded,
+  isAutostartOverridden,
+  isExitStatusOverridden,
+  shouldRun,
+} from './should-run.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';
@@ -47,11 +52,18 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
  */
 export function evaluateStartStopProgress(instance: Instance, running: boolean): Progress {
   // A start or stop that overrules `status.autostart` or `status.exit` may change neither the spec nor the generation.
-  if ((isAutostartOverridden(instance) || isExitStatusOverridden(instance)) && instance.status?.state !== 'Unknown')
+  if (
+    (isAutostartOverridden(instance) || isExitStatusOverridden(instance)) &&
+    instance.status?.state !== 'Unknown'
+  )
     return wait({ message: `waiting for member ${instance.status?.member ?? ''}` });
   if (hasEphemeralInstanceEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });
   const said = findCurrent(instance, 'Running');
-  if (running && said !== undefined && [evacuatedReason, heldStoppedReason, shutdownReason].includes(said.reason))
+  if (
+    running &&
+    said !== undefined &&
+    [evacuatedReason, heldStoppedReason, shutdownReason].includes(said.reason)
+  )
     return wait(said, true);
   const progress = classifyProgress(instance);
   const isReverted = running ? instance.spec.running === false && !shouldRun(instance) : shouldRun(instance);

@@ -18,12 +18,16 @@ export function formatReadableReference({ kind, name }: Pick<SecretOrConfigMapRe
  * Returns a reference in the profile that the instance or set must not use. Admission cannot check a profile that is
  * created after it is named, so it records what the user who named it may read.
  */
-export function findForbiddenProfileRef({ status }: ProfileConsumer, { metadata, spec }: Profile): SecretOrConfigMapRef | undefined {
+export function findForbiddenProfileRef(
+  { status }: ProfileConsumer,
+  { metadata, spec }: Profile,
+): SecretOrConfigMapRef | undefined {
   const limit = status?.profileLimits?.find(({ name }) => name === metadata.name);
   if (limit === undefined || (limit.uid !== undefined && limit.uid === metadata.uid)) return undefined;
   const { readable = [] } = limit;
   return listReferences(spec).find(
-    (one) => ![one, { ...one, name: '*' }].some((wanted) => readable.includes(formatReadableReference(wanted))),
+    (one) =>
+      ![one, { ...one, name: '*' }].some((wanted) => readable.includes(formatReadableReference(wanted))),
   );
 }
 

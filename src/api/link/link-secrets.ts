@@ -38,7 +38,10 @@ export interface PublicSiteTrust {
 
 const recordKey = 'link.json';
 
-export function linkRecordSecretName(linkName: string): { readonly namespace: string; readonly name: string } {
+export function linkRecordSecretName(linkName: string): {
+  readonly namespace: string;
+  readonly name: string;
+} {
   return { namespace: systemNamespace, name: `link-key-${linkName}` };
 }
 

@@ -9,6 +9,9 @@ export function findLiveTransferRequest({ spec }: Instance): LiveTransferRequest
 }
 
 /** Returns the member's report for this run of a Transfer, ignoring one from an earlier run. */
-export function findLiveTransferReport({ status }: Instance, run: string | undefined): LiveTransferReport | undefined {
+export function findLiveTransferReport(
+  { status }: Instance,
+  run: string | undefined,
+): LiveTransferReport | undefined {
   return status?.live?.run === run ? status?.live : undefined;
 }

@@ -18,7 +18,10 @@ export interface RequiredNetworkGrant {
   readonly subnet: string;
 }
 
-export function listRequiredRouteGrants(instance: Instance, profiles: readonly Profile[]): readonly RequiredNetworkGrant[] {
+export function listRequiredRouteGrants(
+  instance: Instance,
+  profiles: readonly Profile[],
+): readonly RequiredNetworkGrant[] {
   const { devices } = expandWithExistingProfiles(instance, (name) =>
     profiles.find(({ metadata }) => metadata.name === name),
   );
@@ -33,7 +36,10 @@ export function listRequiredRouteGrants(instance: Instance, profiles: readonly P
 }
 
 /** Whether the Network grants what is needed. A route into the bridge's own subnet needs a grant of exactly that address. */
-export function hasRequiredGrant({ key, uid, field, subnet }: RequiredNetworkGrant, network: Network): boolean {
+export function hasRequiredGrant(
+  { key, uid, field, subnet }: RequiredNetworkGrant,
+  network: Network,
+): boolean {
   const needsExact = field === 'routes' && isOnLink(subnet, network);
   return (network.spec.grants ?? []).some(
     (grant) =>

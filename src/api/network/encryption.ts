@@ -11,7 +11,9 @@ export function findWireGuardPort(cluster: Cluster | undefined): number | undefi
 }
 
 /** Returns the tunnel endpoints that the networks set, as pairs of a member and an address. */
-export function listConfiguredTunnelEndpoints(networks: readonly Network[]): readonly (readonly [string, string])[] {
+export function listConfiguredTunnelEndpoints(
+  networks: readonly Network[],
+): readonly (readonly [string, string])[] {
   return networks
     .filter(hasTunnels)
     .flatMap(({ spec }) => spec.members ?? [])

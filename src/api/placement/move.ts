@@ -32,17 +32,26 @@ export function findUnchangedSharedPool({ status }: Pick<Instance, 'status'>): s
 /** Whether the target of its live move opens disks that the source still has open. */
 export function liveMoveSharesDisks(instance: Pick<Instance, 'status'>): boolean {
   const move = instance.status?.move;
-  return move?.live === true && (findUnchangedSharedPool(instance) !== undefined || move.sharedVolumes !== undefined);
+  return (
+    move?.live === true &&
+    (findUnchangedSharedPool(instance) !== undefined || move.sharedVolumes !== undefined)
+  );
 }
 
 /** Whether this member opens the shared volume as the target of a live move. */
-export function isVolumeOpenedByMoveTarget(move: Move | undefined, volume: string, member: string | undefined): boolean {
+export function isVolumeOpenedByMoveTarget(
+  move: Move | undefined,
+  volume: string,
+  member: string | undefined,
+): boolean {
   return move?.live === true && move.to === member && move.sharedVolumes?.includes(volume) === true;
 }
 
 /** Whether a live move takes the shared volume away from this member, which may be fenced if it still uses it afterwards. */
 export function isVolumeLeavingMember(move: Move | undefined, volume: string, member: string): boolean {
-  return move?.from === member && move.phase !== 'Failed' && isVolumeOpenedByMoveTarget(move, volume, move.to);
+  return (
+    move?.from === member && move.phase !== 'Failed' && isVolumeOpenedByMoveTarget(move, volume, move.to)
+  );
 }
 
 export function toMovingVolume({ metadata: { name, uid = '' }, status }: StorageVolume): MovingVolume {

@@ -89,7 +89,10 @@ export function mayNicHaveAclRules(
 }
 
 /** Whether the NIC names the ACL, or the ACL selects it. */
-export function aclAppliesToNic(acl: NetworkACL, nic: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>): boolean {
+export function aclAppliesToNic(
+  acl: NetworkACL,
+  nic: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>,
+): boolean {
   const { name, namespace } = acl.metadata;
   return namespace === nic.namespace && (nic.acls.includes(name) || selectsLabels(acl, nic.labels));
 }

@@ -55,7 +55,11 @@ export function compileForwards(
 
 /** Rechecks the grant, so that revoking it takes effect even while no controller is running. */
 export function isForwardActive(forward: NetworkForward, network: Network): boolean {
-  return forward.spec.network === network.metadata.name && isAccepted(forward) && isListenAddressGranted(forward, network);
+  return (
+    forward.spec.network === network.metadata.name &&
+    isAccepted(forward) &&
+    isListenAddressGranted(forward, network)
+  );
 }
 
 /**

@@ -110,7 +110,12 @@ export function mapStringsAtPath(
   return result;
 }
 
-function resolve(field: ReferenceField, name: string, holder: Holder, home = 'default'): readonly ReferenceTarget[] {
+function resolve(
+  field: ReferenceField,
+  name: string,
+  holder: Holder,
+  home = 'default',
+): readonly ReferenceTarget[] {
   return field.kinds
     .filter((kind) => field.form !== 'withKind' || kind === holder['kind'])
     .map((kind) => {

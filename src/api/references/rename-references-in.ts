@@ -24,7 +24,11 @@ export function listKindsAffectedByRename(kind: string): readonly Resource<Kuber
 }
 
 /** Gives the references that follow a rename the new name. Returns the same object if none has the old one. */
-export function renameReferencesIn<T extends KubernetesObject>(object: T, rename: Rename, part?: 'spec' | 'status'): T {
+export function renameReferencesIn<T extends KubernetesObject>(
+  object: T,
+  rename: Rename,
+  part?: 'spec' | 'status',
+): T {
   const renamed = renameFields(object, rename, part);
   if (part === 'status') return renamed;
   if (isSet(object)) {

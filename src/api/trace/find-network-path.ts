@@ -67,7 +67,8 @@ function cross(from: TraceNic, to: TraceNic): readonly TraceStep[] {
   const { network, member } = to;
   const { type } = network.spec;
   const place = `network ${nameOf(to)}`;
-  if (!supportsAclsAndForwards(network)) return [{ place, what: `passes it to the hosts' network (${type})` }];
+  if (!supportsAclsAndForwards(network))
+    return [{ place, what: `passes it to the hosts' network (${type})` }];
   if (from.member === member) {
     return from.isIsolated && to.isIsolated && from.id !== to.id
       ? [{ place, what: 'drops traffic between two isolated NICs', end: 'dropped' }]

@@ -31,7 +31,11 @@ export interface WriteDeps {
 }
 
 /** Returns the Warnings of a write that has passed admission and is not committed yet. Never rejects. */
-export type PredictWriteWarnings = (deps: WriteDeps, user: User, write: PendingWrite) => Promise<readonly string[]>;
+export type PredictWriteWarnings = (
+  deps: WriteDeps,
+  user: User,
+  write: PendingWrite,
+) => Promise<readonly string[]>;
 
 export interface PendingWrite {
   /** Absent for the server's own writes. */

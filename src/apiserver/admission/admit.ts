@@ -3,7 +3,13 @@ import { musterGroup } from '../../api/meta.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { AdmissionRequest, AdmissionRule, AdmissionResult, ObjectRule, WriteDeps } from './admission-rule.ts';
+import type {
+  AdmissionRequest,
+  AdmissionRule,
+  AdmissionResult,
+  ObjectRule,
+  WriteDeps,
+} from './admission-rule.ts';
 import { admitAttachments } from './attachments.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';

@@ -24,12 +24,22 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const { metadata, spec } = after;
   // A restore assigns members and supplies disks in any namespace.
   for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
-    requirePermission(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
+    requirePermission(authorizer, user, {
+      verb: 'patch',
+      group: musterGroup,
+      resource,
+      subresource: 'status',
+    });
   const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
   if (spec.of === undefined) return { object: { ...after, metadata: { ...metadata, finalizers } } };
   if (!user.groups.includes(controllersGroup)) {
     // Require read access to the system Secrets: they hold the key to the cluster's backups, or a client's uploaded objects.
-    requirePermission(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
+    requirePermission(authorizer, user, {
+      verb: 'get',
+      group: '',
+      resource: 'secrets',
+      namespace: systemNamespace,
+    });
     if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
   }
   const { name, groups } = spec.user ?? user;

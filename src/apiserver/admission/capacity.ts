@@ -154,7 +154,9 @@ function measurePool({ member, pool }: Raise, reservations: Reservations, view: 
 }
 
 function readClaim(instance: Instance, { get }: StoreView): Reservation {
-  const expanded = expandWithExistingProfiles(instance, (name) => get(profiles, { ...instance.metadata, name }));
+  const expanded = expandWithExistingProfiles(instance, (name) =>
+    get(profiles, { ...instance.metadata, name }),
+  );
   const name = instance.status?.member;
   const hasPercent = name !== undefined && readMemoryPercent(expanded.resources.memory) !== undefined;
   return reservationOfInstance(instance, expanded, hasPercent ? totalMemoryBytes(get(members, { name })) : 0);

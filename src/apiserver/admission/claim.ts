@@ -4,7 +4,13 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { clusters, operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
 import { adoptionHold } from '../../api/instance/adoption.ts';
-import { findDisruptionClaim, findBackupRestoreClaim, claimRemovesInstance, isMoveClaim, type DisruptionClaim } from '../../api/instance/claim.ts';
+import {
+  findDisruptionClaim,
+  findBackupRestoreClaim,
+  claimRemovesInstance,
+  isMoveClaim,
+  type DisruptionClaim,
+} from '../../api/instance/claim.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { clusterName, controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
@@ -74,7 +80,12 @@ function findStrandingMove(before: Instance, after: Instance, view: StoreView): 
   );
 }
 
-function publish(claim: DisruptionClaim, instance: Instance, view: StoreView, nowMs: number): DisruptionClaim {
+function publish(
+  claim: DisruptionClaim,
+  instance: Instance,
+  view: StoreView,
+  nowMs: number,
+): DisruptionClaim {
   const { metadata, spec, status } = instance;
   const since = formatTimestamp(nowMs);
   if (isMoveClaim(claim)) return { ...claim, since, deadline: formatTimestamp(nowMs + longestDiskWorkMs) };

@@ -48,12 +48,16 @@ export const admitDevices: AdmissionRule = (request, deps) => {
   const causes = list(object)
     .filter((fault) => !known.some((one) => isDeepStrictEqual(one, fault)))
     .map(({ field, problem }) => fieldCause.forbidden([...path, field].join('.'), problem));
-  if (causes.length > 0 && !isCopyOfStoredSpec(request, deps)) throw invalidObject(kind.served, place.name, causes);
+  if (causes.length > 0 && !isCopyOfStoredSpec(request, deps))
+    throw invalidObject(kind.served, place.name, causes);
   return undefined;
 };
 
 /** Whether the write repeats a spec that was stored before: a replica, a transfer, a copy, a rename, an import or a restore. */
-export function isCopyOfStoredSpec({ object, place, stored, user }: AdmissionRequest, { store }: WriteDeps): boolean {
+export function isCopyOfStoredSpec(
+  { object, place, stored, user }: AdmissionRequest,
+  { store }: WriteDeps,
+): boolean {
   const isTransfer = user.name === transferUser || linkOfUser(user.name) !== undefined;
   if (isTransfer || user.groups.includes(controllersGroup)) return true;
   const isNew = (...path: string[]): boolean =>

@@ -138,7 +138,12 @@ const toReceive: readonly Right[] = [...onDisks('create', 'patch'), ['create', '
 const toGiveAway = onDisks('delete');
 
 function checkUse({ user }: AdmissionRequest, { authorizer }: WriteDeps, name: string): void {
-  requirePermission(authorizer, user, { verb: 'use', group: musterGroup, resource: clusterLinks.plural, name });
+  requirePermission(authorizer, user, {
+    verb: 'use',
+    group: musterGroup,
+    resource: clusterLinks.plural,
+    name,
+  });
 }
 
 function checkRights(

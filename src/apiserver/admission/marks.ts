@@ -38,7 +38,8 @@ export const admitReservedMetadata: AdmissionRule = (request, deps) => {
   const field = stored && findDeletingField(request, stored, object);
   if (changes.length === 0 && field === undefined) return undefined;
   // Exempt users with the verb `restore`, who can forge a whole object anyway, and BackupRestores, which act as a user.
-  if (may(request, deps, 'restore', undefined) || user.extra?.[restoreUserExtraKey] !== undefined) return undefined;
+  if (may(request, deps, 'restore', undefined) || user.extra?.[restoreUserExtraKey] !== undefined)
+    return undefined;
   const problem =
     changes.map((change) => findProblem(request, deps, change)).find((one) => one !== undefined) ??
     (field === undefined ? undefined : requireDeleter(request, deps, field));

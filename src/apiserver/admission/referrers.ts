@@ -31,7 +31,8 @@ const byFieldName = new Map<string, (entry: StoredEntry) => boolean>();
 /** Memoized, because deleting many instances would otherwise search all the others for each. */
 function mayHave(entry: StoredEntry, { path }: ReferenceField): boolean {
   const name = path.findLast((word) => word !== '*' && word !== 'name') ?? '';
-  const hasField = byFieldName.get(name) ?? memoize((one: StoredEntry) => storedBytesInclude(one, `"${name}":`));
+  const hasField =
+    byFieldName.get(name) ?? memoize((one: StoredEntry) => storedBytesInclude(one, `"${name}":`));
   byFieldName.set(name, hasField);
   return hasField(entry);
 }

@@ -47,7 +47,12 @@ export const admitFailoverTarget: AdmissionRule = ({ kind, object, stored, user 
   if (kind.prefix !== namespacePrefix) return undefined;
   const [before, name] = [stored, object].map((one) => findFailoverTarget(one && asObject(one)));
   if (name !== undefined && name !== before)
-    requirePermission(authorizer, user, { verb: 'patch', group: musterGroup, resource: clusterLinks.plural, name });
+    requirePermission(authorizer, user, {
+      verb: 'patch',
+      group: musterGroup,
+      resource: clusterLinks.plural,
+      name,
+    });
   return undefined;
 };
 

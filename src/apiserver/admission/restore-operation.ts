@@ -54,7 +54,13 @@ export function checkRestore(
     if (item === undefined || item.metadata.deletionTimestamp !== undefined)
       return [fieldCause.invalid('spec.trashItem.name', trashItem.name, 'trash item not found')];
     if (item.spec.of.kind !== of.kind || item.spec.of.name !== of.name)
-      return [fieldCause.invalid('spec.of', describeSnapshotSource(of), `this item is of ${describeSnapshotSource(item.spec.of)}`)];
+      return [
+        fieldCause.invalid(
+          'spec.of',
+          describeSnapshotSource(of),
+          `this item is of ${describeSnapshotSource(item.spec.of)}`,
+        ),
+      ];
     return checkOverwrite(spec, target !== undefined);
   }
   if (restorePoint === undefined) return [];
@@ -63,7 +69,9 @@ export function checkRestore(
     return [fieldCause.invalid('spec.restorePoint', restorePoint, 'restore point not found')];
   const item = findPointItem(point, of);
   if (item === undefined || item.missing === true)
-    return [fieldCause.invalid('spec.of.name', of.name, `${describeSnapshotSource(of)} is not in this backup`)];
+    return [
+      fieldCause.invalid('spec.of.name', of.name, `${describeSnapshotSource(of)} is not in this backup`),
+    ];
   if (keepVolumes !== undefined && of.kind !== 'Instance')
     return [fieldCause.forbidden('spec.keepVolumes', 'only an instance has volumes')];
   return checkOverwrite(spec, target !== undefined);

@@ -110,5 +110,11 @@ function checkReferences(
   namespace: string,
 ): void {
   for (const { kind, name } of references)
-    requirePermission(authorizer, user, { verb: 'get', group: '', resource: pluralOfSource[kind], namespace, name });
+    requirePermission(authorizer, user, {
+      verb: 'get',
+      group: '',
+      resource: pluralOfSource[kind],
+      namespace,
+      name,
+    });
 }

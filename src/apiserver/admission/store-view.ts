@@ -30,7 +30,8 @@ export function viewStore(store: StoreReader, write?: Write): StoreView {
   function read(key: string): unknown {
     const entry = known.has(key) ? undefined : store.get(key);
     const isShared = sharedPrefixes.some((prefix) => key.startsWith(prefix));
-    if (entry !== undefined) known.set(key, isShared ? decodeEntryCached(entry) : decodeStoredJson(entry.value));
+    if (entry !== undefined)
+      known.set(key, isShared ? decodeEntryCached(entry) : decodeStoredJson(entry.value));
     return known.get(key);
   }
   return {

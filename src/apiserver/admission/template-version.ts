@@ -1,7 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import { identityOf } from '../../api/identity.ts';
-import { hashTemplate, sameTemplateAnnotation, buildNewRevisionAnnotation } from '../../api/instance/instance-set.ts';
+import {
+  hashTemplate,
+  sameTemplateAnnotation,
+  buildNewRevisionAnnotation,
+} from '../../api/instance/instance-set.ts';
 import { findReferences, isDependency, resourceOfKind } from '../../api/references/find-references.ts';
 import { instanceSetPrefix } from '../quota/prefixes.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -35,7 +39,9 @@ export const admitTemplateVersion: AdmissionRule = ({ kind, object, stored, subr
   const kept = withPairs(known);
   const isChange =
     hashTemplate(kept) === hashTemplate(before) && namesLaterObject(before, kept, viewStore(store));
-  return { object: { ...object, metadata: (isChange ? withPairs(buildNewRevisionAnnotation(kept)) : kept).metadata } };
+  return {
+    object: { ...object, metadata: (isChange ? withPairs(buildNewRevisionAnnotation(kept)) : kept).metadata },
+  };
 };
 
 /** Whether a former name has been given to a new object, which the template now names in place of the renamed one. */

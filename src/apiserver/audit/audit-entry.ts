@@ -90,7 +90,12 @@ function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry
   ].map((key) => readText(reference[key]));
   if (resource === undefined) return {};
   return {
-    ...toBackingResourceAttributes({ verb, group, resource, ...(subresource === undefined ? {} : { subresource }) }),
+    ...toBackingResourceAttributes({
+      verb,
+      group,
+      resource,
+      ...(subresource === undefined ? {} : { subresource }),
+    }),
     namespace: group === '' && resource === 'namespaces' ? name : namespace,
     name,
   };

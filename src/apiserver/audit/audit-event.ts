@@ -53,7 +53,11 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedResponse): ob
 }
 
 /** Builds the audit event for an object that the garbage collector deletes because of the request in `event`. */
-export function buildCascadeDeleteEvent(event: object, { url }: Exchange, dependent: DependentObject): object {
+export function buildCascadeDeleteEvent(
+  event: object,
+  { url }: Exchange,
+  dependent: DependentObject,
+): object {
   const { group, version, ...named } = dependent;
   return {
     ...event,

@@ -42,7 +42,11 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
   const { policy = defaultAuditPolicy } = options;
   const levelOf = ({ log, info }: Exchange): AuditLevel =>
     auditLevelOf(policy, { user: log.requester ?? log.sender ?? anonymousUser, info });
-  const write = (stage: string, exchange: Exchange, answer: Omit<AuditedResponse, 'level' | 'nowMs'>): void => {
+  const write = (
+    stage: string,
+    exchange: Exchange,
+    answer: Omit<AuditedResponse, 'level' | 'nowMs'>,
+  ): void => {
     const level = levelOf(exchange);
     if (level === 'None') return;
     const event = buildAuditEvent(exchange, { ...answer, level, nowMs: clock.now() });

@@ -42,7 +42,8 @@ export function checkMayActAs(user: User, { name, groups }: User, authorizer: Au
     account === undefined ? { resource: 'users', name } : { resource: 'serviceaccounts', ...account },
     ...groups.map((group) => ({ resource: 'groups', name: group })),
   ];
-  for (const other of others) requirePermission(authorizer, user, { verb: 'impersonate', group: '', ...other });
+  for (const other of others)
+    requirePermission(authorizer, user, { verb: 'impersonate', group: '', ...other });
 }
 
 function splitGroups(header: string | undefined): string[] {

@@ -29,7 +29,8 @@ export interface Links {
 }
 
 const linkPrefix = storagePrefix(musterGroup, 'clusterlinks');
-const recordKeyOf = (name: string): string => storageKey(storagePrefix('', 'secrets'), linkRecordSecretName(name));
+const recordKeyOf = (name: string): string =>
+  storageKey(storagePrefix('', 'secrets'), linkRecordSecretName(name));
 
 export function createLinks(store: StoreReader): Links {
   const read = new Map<string, { readonly revisions: string; readonly known: KnownLink | undefined }>();
@@ -47,7 +48,9 @@ export function createLinks(store: StoreReader): Links {
     answering(serverName) {
       const { name, uid } = parseLinkServerName(serverName) ?? {};
       const known = name === undefined ? undefined : find(name);
-      return known !== undefined && known.record.uid === uid && acceptsInboundRequests(known.link) ? known : undefined;
+      return known !== undefined && known.record.uid === uid && acceptsInboundRequests(known.link)
+        ? known
+        : undefined;
     },
     subscribe(changed) {
       const stops = [linkPrefix, recordKeyOf('')].map((prefix) =>

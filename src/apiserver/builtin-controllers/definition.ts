@@ -41,7 +41,9 @@ async function removeObjects(context: ControllerContext, stored: StoredObject): 
     .map(({ name }) => context.registry.find(group, name, names.plural))
     .find((kind) => kind !== undefined);
   const remaining =
-    served === undefined ? await removeUnserved(context, prefix) : await deleteObjectsUnderPrefix(context, served, prefix);
+    served === undefined
+      ? await removeUnserved(context, prefix)
+      : await deleteObjectsUnderPrefix(context, served, prefix);
   if (remaining === 0) {
     await updateStoredObject(context, stored, withoutFinalizer(object, crdFinalizer));
     return;

@@ -6,7 +6,12 @@ import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { findDeleter } from '../registry/find-deleter.ts';
-import { updateStoredObject, deleteStoredObject, withoutFinalizer, type StoredObject } from './update-stored-object.ts';
+import {
+  updateStoredObject,
+  deleteStoredObject,
+  withoutFinalizer,
+  type StoredObject,
+} from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes objects whose owners are all gone, and releases owners that wait for their dependents. */

@@ -5,7 +5,12 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import { qualifiedResource } from '../registry/refusals.ts';
 import { namespacePrefix, storageKey } from '../registry/storage-key.ts';
 import { withConditions } from '../registry/with-conditions.ts';
-import { updateStoredObject, deleteObjectsUnderPrefix, readDeletionState, type StoredObject } from './update-stored-object.ts';
+import {
+  updateStoredObject,
+  deleteObjectsUnderPrefix,
+  readDeletionState,
+  type StoredObject,
+} from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 
 /** Deletes the content of terminating namespaces, and then the namespaces. */

@@ -48,7 +48,8 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
         suspects.add(key);
       }
       for (const uid of uids) dependents.set(uid, (dependents.get(uid) ?? new Set()).add(key));
-      if (storedBytesInclude(entry, '"foregroundDeletion"') || storedBytesInclude(entry, '"orphan"')) waiting.add(key);
+      if (storedBytesInclude(entry, '"foregroundDeletion"') || storedBytesInclude(entry, '"orphan"'))
+        waiting.add(key);
       else waiting.delete(key);
       if (uids.length === 0) deleters.delete(key);
       if (entry !== undefined || previous === undefined || dependents.size === 0) return;

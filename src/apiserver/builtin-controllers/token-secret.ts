@@ -24,7 +24,8 @@ interface TokenSecrets {
 }
 
 const secretPrefix = storagePrefix('', 'secrets');
-const isAsking = (entry: StoredEntry | undefined): boolean => storedBytesInclude(entry, `"${tokenSecret.type}"`);
+const isAsking = (entry: StoredEntry | undefined): boolean =>
+  storedBytesInclude(entry, `"${tokenSecret.type}"`);
 
 /** Reconciles only after a token Secret, a ServiceAccount or the cluster's CA has changed. */
 export function createTokenSecrets(store: StoreReader): TokenSecrets {

@@ -12,7 +12,10 @@ const unreadBytesMax = 4 * 1024 * 1024;
  * Streams a response as WebSocket messages, which is how browsers request it. A watch writes whole `lines`, each sent as a
  * text message. A log writes `bytes`, which are encoded according to the client's subprotocol.
  */
-export async function openWebSocketResponse(upgrade: UpgradeRequest, content: 'bytes' | 'lines'): Promise<Writable> {
+export async function openWebSocketResponse(
+  upgrade: UpgradeRequest,
+  content: 'bytes' | 'lines',
+): Promise<Writable> {
   const protocol = chooseProtocol(upgrade.request, protocols);
   const socket = await upgradeToWebSocket(upgrade, protocol);
   const split = (chunk: Buffer): readonly (Buffer | string)[] => {

@@ -17,7 +17,11 @@ export interface InstancePortConnection {
  * Serves `kubectl port-forward`. For each local connection, the client opens one stream for data and one for errors.
  * Resolves when the client disconnects.
  */
-export async function servePortForward(connection: Duplex, clock: Clock, connect: ConnectToInstancePort): Promise<void> {
+export async function servePortForward(
+  connection: Duplex,
+  clock: Clock,
+  connect: ConnectToInstancePort,
+): Promise<void> {
   const waiting = new Map<string, SpdyStream>();
   const spdy = new SpdyConnection(connection, clock, (stream) => {
     const id = stream.headers.get('requestid') ?? '';

@@ -75,7 +75,8 @@ export interface Exchange {
 /** Returns the request's connection. In HTTP/2, `request.socket` is a proxy that lacks the certificate methods. */
 export function connectionOf(request: AnyRequest): PeerCertificateSource | undefined {
   const stream = 'stream' in request ? request.stream : undefined;
-  return (stream === undefined ? request.socket : stream.session?.socket) as PeerCertificateSource | undefined; // TLS or internal
+  return (stream === undefined ? request.socket : stream.session?.socket) as
+    PeerCertificateSource | undefined; // TLS or internal
 }
 
 export function headerOf(request: AnyRequest, name: string): string | undefined {

@@ -7,7 +7,12 @@ import { recordUpdate } from './record-update.ts';
 import { withoutServerOwned } from './server-owned.ts';
 import { equalSets, type FieldSet, isEmptySet, subtract, subtractTrees, uniteAll } from './sets/field-set.ts';
 import type { PathElement } from './sets/path-element.ts';
-import { createComparison, findOwnershipLosses, dropEmptyManagers, adaptManagersToSchema } from './transfer-ownership.ts';
+import {
+  createComparison,
+  findOwnershipLosses,
+  dropEmptyManagers,
+  adaptManagersToSchema,
+} from './transfer-ownership.ts';
 import { fieldSetOf } from './typed/field-set-of.ts';
 import { type FieldType, resolveChildType } from './typed/field-type.ts';
 import { mergeValues } from './typed/merge-values.ts';

@@ -4,7 +4,12 @@ import type { FindType } from './field-types.ts';
 import { isSameManager, type Manager, type ManagerIdentity } from './manager.ts';
 import { withoutServerOwned } from './server-owned.ts';
 import { emptySet, isEmptySet, subtract, union } from './sets/field-set.ts';
-import { createComparison, findOwnershipLosses, dropEmptyManagers, adaptManagersToSchema } from './transfer-ownership.ts';
+import {
+  createComparison,
+  findOwnershipLosses,
+  dropEmptyManagers,
+  adaptManagersToSchema,
+} from './transfer-ownership.ts';
 
 export interface UpdateRecord {
   /** An empty object for a create. */

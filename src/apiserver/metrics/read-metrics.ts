@@ -1,7 +1,12 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 
 /** Adds a metric whose value is read at each scrape. By Prometheus' convention, a name that ends in `_total` is a counter. */
-export function addScrapeTimeMetric(registers: Registry[], name: string, help: string, read: () => number): void {
+export function addScrapeTimeMetric(
+  registers: Registry[],
+  name: string,
+  help: string,
+  read: () => number,
+): void {
   function collect(this: Counter | Gauge): void {
     this.reset();
     this.inc(read());

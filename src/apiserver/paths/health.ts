@@ -37,7 +37,9 @@ export function createHealthHandler(
     if (checks === undefined || rest.length > 0) return undefined;
     if (check === undefined) return report(name, checks, url.searchParams);
     const single = checks.get(check);
-    return single === undefined ? unknownPathResponse : report(name, new Map([[check, single]]), url.searchParams);
+    return single === undefined
+      ? unknownPathResponse
+      : report(name, new Map([[check, single]]), url.searchParams);
   };
 }
 

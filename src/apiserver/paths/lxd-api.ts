@@ -153,7 +153,9 @@ async function serve(
 }
 
 /** Copies a connection's client certificate and SNI name, so that it can be authenticated again after it has closed. */
-function copyHandshake(connection: PeerCertificateSource | undefined): PeerCertificateSource & { readonly servername: string } {
+function copyHandshake(
+  connection: PeerCertificateSource | undefined,
+): PeerCertificateSource & { readonly servername: string } {
   const certificate = connection?.getPeerCertificate() ?? null;
   return { getPeerCertificate: () => certificate, servername: serverNameOf(connection) };
 }

@@ -102,7 +102,10 @@ function readFilter(deps: AuditQueryDeps, question: QueryRequest): AuditFilter {
     namespace,
     sinceMs: Math.max(sinceMs, findEarliestMs(deps, question)),
     user: parameters.get('user') ?? undefined,
-    kind: kind === null ? undefined : toBackingResourceAttributes({ verb: '', ...findResource(deps.registry, kind) }),
+    kind:
+      kind === null
+        ? undefined
+        : toBackingResourceAttributes({ verb: '', ...findResource(deps.registry, kind) }),
     name: parameters.get('name') ?? undefined,
     verbs: parameters.getAll('verb').map(checkVerb),
     isDenied: parameters.get('denied') === 'true',
@@ -113,7 +116,10 @@ function readFilter(deps: AuditQueryDeps, question: QueryRequest): AuditFilter {
  * Without cluster-wide permission, hide entries from before the namespace was created: an earlier one may have had another
  * tenant.
  */
-function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: QueryRequest): number {
+function findEarliestMs(
+  { authorizer, store, clock }: AuditQueryDeps,
+  { user, namespace }: QueryRequest,
+): number {
   const all = { verb: 'list', group: musterGroup, resource: auditEvents.plural };
   if (authorizer.decide(user, all).isAllowed) return 0;
   const created = viewStore(store).get(namespaces, { name: namespace ?? '' })?.metadata.creationTimestamp;

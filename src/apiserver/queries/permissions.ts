@@ -3,7 +3,13 @@ import { musterGroup } from '../../api/meta.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { listLogins } from '../authn/identities.ts';
 import { authenticatedGroup, parseAccount, userOfAccount, type User } from '../authn/user.ts';
-import { requirePermission, anyNamespace, isSubject, type Authorizer, type Grant } from '../authz/authorizer.ts';
+import {
+  requirePermission,
+  anyNamespace,
+  isSubject,
+  type Authorizer,
+  type Grant,
+} from '../authz/authorizer.ts';
 import type { Subject } from '../authz/parse-policy.ts';
 import { isPathAttributes, type Attributes } from '../authz/policy-rule.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';

@@ -36,7 +36,11 @@ export interface UsageChange {
 }
 
 /** Computes a write's effect on one measure. Pure, except that it reads the index, at a single revision. */
-export function computeUsageChange(measure: QuotaMeasure, write: CountedWrite, usage: UsageIndex): UsageChange {
+export function computeUsageChange(
+  measure: QuotaMeasure,
+  write: CountedWrite,
+  usage: UsageIndex,
+): UsageChange {
   const { kind, place, operation, stored } = write;
   const { namespace } = place;
   if (write.isImageReport === true && measure.kind !== 'images')

@@ -7,7 +7,10 @@ const key = Buffer.from('"managedFields":');
  * Returns the byte range of `managedFields` and one adjacent comma in stored JSON, or an empty range if there is none. The
  * members of `metadata` begin at `start`, and always include the name.
  */
-export function findManagedFieldsRange(bytes: Uint8Array, start: number): readonly [from: number, to: number] {
+export function findManagedFieldsRange(
+  bytes: Uint8Array,
+  start: number,
+): readonly [from: number, to: number] {
   for (let from = start; ;) {
     const end = findEndOfMember(bytes, from);
     const isLast = bytes[end] !== syntax.comma;

@@ -83,6 +83,8 @@ function includedObject(
     case 'Object':
       return object;
     case 'Metadata':
-      return hidesOwners ? toMetadataWithoutManagedFields(object, apiVersion) : toPartialObjectMetadata(object, apiVersion);
+      return hidesOwners
+        ? toMetadataWithoutManagedFields(object, apiVersion)
+        : toPartialObjectMetadata(object, apiVersion);
   }
 }

@@ -8,7 +8,10 @@ import { dropManagedFields } from '../registry/object-codec.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { toPartialObjectMetadata, toPartialObjectMetadataList } from '../table/partial-object-metadata.ts';
 import { type TableRequest, parseIncludeObject } from '../table/table.ts';
-import { encodeListFromStoredBytes, encodeTableFromStoredBytes } from './read/encode-list-from-stored-bytes.ts';
+import {
+  encodeListFromStoredBytes,
+  encodeTableFromStoredBytes,
+} from './read/encode-list-from-stored-bytes.ts';
 import type { ListResult, ObjectResult, PlainJsonResult, ResourceContext } from './resource-context.ts';
 
 type Shown = ListResult | ObjectResult | PlainJsonResult;
@@ -23,9 +26,12 @@ export function renderVerbResult(answer: Shown, context: ResourceContext, clock:
       contentType: 'application/json',
       body,
     });
-    if (shape === 'object') return answerWith(encodeListFromStoredBytes(answer.entries, head, context.kind, { dropsOwners }));
+    if (shape === 'object')
+      return answerWith(encodeListFromStoredBytes(answer.entries, head, context.kind, { dropsOwners }));
     if (shape === 'table' && !dropsOwners) {
-      return answerWith(encodeTableFromStoredBytes(answer.entries, head, context.kind, tableRequest(context, clock)));
+      return answerWith(
+        encodeTableFromStoredBytes(answer.entries, head, context.kind, tableRequest(context, clock)),
+      );
     }
   }
   const body = bodyOf(answer, context, clock);

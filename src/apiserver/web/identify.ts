@@ -47,7 +47,11 @@ export async function identifyWithoutCookie(
   return token === undefined ? { user: anonymousUser } : { user: await deps.authenticateToken(token), token };
 }
 
-async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<AuthenticatedSender> {
+async function identifyByCookie(
+  exchange: Exchange,
+  secret: string,
+  deps: IdentifyDeps,
+): Promise<AuthenticatedSender> {
   const { sessions } = deps;
   let found = await sessions.find('cookie', secret);
   // The session may have just been created through another member.

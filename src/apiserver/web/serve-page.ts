@@ -35,7 +35,10 @@ export async function servePage(exchange: Exchange, directory: string | undefine
     return serveAsset(exchange, directory, pathname.slice(assetsPath.length));
   const html = await readIfThere(directory, 'index.html');
   if (html === undefined)
-    return textResponse(404, 'This release was built without the web page: build/web/index.html is missing.\n');
+    return textResponse(
+      404,
+      'This release was built without the web page: build/web/index.html is missing.\n',
+    );
   const nonce = randomBytes(18).toString('base64');
   return {
     code: 200,

@@ -11,7 +11,12 @@ import { parseMediaType } from '../http/accept.ts';
 import { connectionOf, type Exchange, headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { sessionCookie, setCookie } from './cookies.ts';
-import { type CredentialDeps, type VerifiedCredential, credentialFromCertificate, credentialFromToken } from './credentials.ts';
+import {
+  type CredentialDeps,
+  type VerifiedCredential,
+  credentialFromCertificate,
+  credentialFromToken,
+} from './credentials.ts';
 import { waitForCacheSync, identify, type IdentifyDeps, type AuthenticatedSender } from './identify.ts';
 import { deleteSession, findSession, listSessions } from './session-store.ts';
 import { sessionNameOfSecret } from './sessions.ts';
@@ -42,7 +47,11 @@ export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promis
 }
 
 /** Prevents login CSRF: an attacker's sign-in link would end the victim's session, and have them work as the attacker. */
-async function refuseTakeover(exchange: Exchange, { user }: VerifiedCredential, deps: SessionRouteDeps): Promise<void> {
+async function refuseTakeover(
+  exchange: Exchange,
+  { user }: VerifiedCredential,
+  deps: SessionRouteDeps,
+): Promise<void> {
   const { user: present = anonymousUser } =
     (await identify(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
   if (present === anonymousUser || present.name === user.name) return;
@@ -105,7 +114,11 @@ export async function listOwnSessions(exchange: Exchange, deps: SessionRouteDeps
   return { apiVersion: resource.apiVersion, kind: 'SessionList', items: own.map(({ session }) => session) };
 }
 
-export async function deleteOwnSession(exchange: Exchange, deps: SessionRouteDeps, name: string): Promise<object> {
+export async function deleteOwnSession(
+  exchange: Exchange,
+  deps: SessionRouteDeps,
+  name: string,
+): Promise<object> {
   const { user } = await requireSender(exchange, deps);
   await requireQuorum(exchange, deps);
   if (findSession(deps.store, name)?.session.spec.user !== user.name)
@@ -135,7 +148,10 @@ async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promis
   return sender;
 }
 
-async function checkToken(token: string, { authenticateToken }: SessionRouteDeps): Promise<VerifiedCredential> {
+async function checkToken(
+  token: string,
+  { authenticateToken }: SessionRouteDeps,
+): Promise<VerifiedCredential> {
   const user = await authenticateToken(token).catch(ignoreReasons('Unauthorized'));
   if (user !== undefined) return credentialFromToken(token, user);
   const advice = 'create one with "kubectl create token ACCOUNT"';
@@ -160,7 +176,11 @@ function note({ log }: Exchange, { user }: Pick<AuthenticatedSender, 'user'>): v
   log.user = user.name;
 }
 
-function describe(sender: AuthenticatedSender | undefined, hasQuorum: boolean, deps: SessionRouteDeps): SessionState {
+function describe(
+  sender: AuthenticatedSender | undefined,
+  hasQuorum: boolean,
+  deps: SessionRouteDeps,
+): SessionState {
   const { user = anonymousUser, session } = sender ?? {};
   return {
     member: deps.memberName,

@@ -8,7 +8,12 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { sessionCookie } from './cookies.ts';
-import { checkCredential, type Credential, type CredentialDeps, type VerifiedCredential } from './credentials.ts';
+import {
+  checkCredential,
+  type Credential,
+  type CredentialDeps,
+  type VerifiedCredential,
+} from './credentials.ts';
 import type { StringCipher } from './seals.ts';
 import { findSession, putSession, type SessionStoreDeps, type StoredSession } from './session-store.ts';
 

@@ -4,7 +4,14 @@ import { type HttpResponse, jsonResponse } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ExtraRoute } from '../paths/extra-route.ts';
 import { servePage } from './serve-page.ts';
-import { deleteOwnSession, issueSignInCode, listOwnSessions, showSession, signIn, signOut } from './session-routes.ts';
+import {
+  deleteOwnSession,
+  issueSignInCode,
+  listOwnSessions,
+  showSession,
+  signIn,
+  signOut,
+} from './session-routes.ts';
 import { finishSignOn, startSignOn, type SignOnDeps } from './sign-on.ts';
 
 export interface WebDeps extends SignOnDeps {
@@ -40,7 +47,10 @@ export function createWebRoute(deps: WebDeps): ExtraRoute {
       if ((pathname === '/' || isPagePath(pathname)) && (method === 'GET' || method === 'HEAD'))
         return servePage(exchange, deps.webDirectory);
       if (method === 'DELETE' && pathname.startsWith(`${webPaths.sessions}/`))
-        return jsonResponse(200, await deleteOwnSession(exchange, deps, pathname.slice(webPaths.sessions.length + 1)));
+        return jsonResponse(
+          200,
+          await deleteOwnSession(exchange, deps, pathname.slice(webPaths.sessions.length + 1)),
+        );
       const handle = handlers.get(`${method} ${pathname}`);
       if (handle === undefined) throw apiError('MethodNotAllowed', `${method} is not supported at this path`);
       return handle(exchange, deps);

@@ -163,7 +163,11 @@ function listInstances(deps: BackupDeps, stored: BackupSchedule, backup: string,
   return withIdleTimeout(
     deps.clock,
     async (_moved, until) => {
-      const { index } = await openBackupAtDestination(await openBackupDestination(deps, stored, until), backup, until);
+      const { index } = await openBackupAtDestination(
+        await openBackupDestination(deps, stored, until),
+        backup,
+        until,
+      );
       return index.items.filter(({ kind }) => kind === 'Instance');
     },
     signal,

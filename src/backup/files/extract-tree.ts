@@ -17,7 +17,12 @@ const maxHeldBytes = 256 * 1024 ** 2;
  * Extracts a file or directory as `root`, which must not exist, in a directory that no other user can write to. The disk is
  * untrusted: each entry is created exclusively, and only in a directory that was created here, so no link is ever followed.
  */
-export async function extractTree(disk: Disk, name: string, root: string, skip: ReportSkippedEntry): Promise<void> {
+export async function extractTree(
+  disk: Disk,
+  name: string,
+  root: string,
+  skip: ReportSkippedEntry,
+): Promise<void> {
   const tree = new Tree(root, skip);
   for await (const entry of readSubtree(disk, name)) await tree.add(entry);
   await tree.leave(0);

@@ -87,7 +87,9 @@ async function listRetained(
   signal: AbortSignal,
 ): Promise<readonly BackupHeader[]> {
   const present = (await listBackups(backupStore, signal)).filter(({ state }) => state !== 'Unfinished');
-  const listed = lastList ? await readListedBackups(requireVersionedStore(backupStore), lastList, signal) : [];
+  const listed = lastList
+    ? await readListedBackups(requireVersionedStore(backupStore), lastList, signal)
+    : [];
   const byId = new Map([...present, ...listed].map((one) => [one.id, one]));
   const siblings = listBackupsOfSameSchedule([...byId.values()], label).toSorted((a, b) =>
     compareText(b.startedAt, a.startedAt),

@@ -134,7 +134,8 @@ async function findLockedLists(
     );
   } catch (error) {
     // Backups without locks need neither a server with versions nor the permission to list them.
-    if (isTransient(error) || (await backupStore.listTree(versionListDirectory, signal)).length > 0) throw error;
+    if (isTransient(error) || (await backupStore.listTree(versionListDirectory, signal)).length > 0)
+      throw error;
     if (statusOf(error) === 403)
       warn?.('note: without the permission s3:ListBucketVersions, no locked backup is found');
     return [];

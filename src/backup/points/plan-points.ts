@@ -68,7 +68,10 @@ export function buildRestorePoints(
 }
 
 /** Whether the schedule that created the point exists, and still grants it. */
-export function isRestorePointGranted(schedule: BackupSchedule | undefined, { metadata, spec }: RestorePoint): boolean {
+export function isRestorePointGranted(
+  schedule: BackupSchedule | undefined,
+  { metadata, spec }: RestorePoint,
+): boolean {
   if (schedule === undefined || metadata.ownerReferences?.[0]?.uid !== schedule.metadata.uid) return false;
   return spec.inherited !== true || mayInherit(schedule, spec.namespaceUID);
 }

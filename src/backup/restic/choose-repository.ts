@@ -2,7 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { BackupHeader } from '../backup-index.ts';
 import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';
-import { isRepositoryName, Repository, type RepositoryLocation, type ResticOperationOptions } from './repository.ts';
+import {
+  isRepositoryName,
+  Repository,
+  type RepositoryLocation,
+  type ResticOperationOptions,
+} from './repository.ts';
 
 export interface ChosenRepository {
   readonly name: string;

@@ -30,7 +30,10 @@ const stuckFlag = '--stuck-request-timeout';
  * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root
  * it runs in a jail without privileges, network or the host's files. Disposing `stack` cleans up.
  */
-export async function launchRestic(launch: ResticLaunchOptions, stack: AsyncDisposableStack): Promise<ResticProcess> {
+export async function launchRestic(
+  launch: ResticLaunchOptions,
+  stack: AsyncDisposableStack,
+): Promise<ResticProcess> {
   const program = await findRestic();
   const args = [...(await listTimeoutFlags(program)), ...launch.args];
   // No HTTP timeouts: a large request may take long, and the caller has its own deadline.

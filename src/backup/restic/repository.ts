@@ -77,7 +77,11 @@ export class Repository {
   }
 
   /** Saves a directory, and reads only the files whose size or mtime differs in the parent. The output is the mounter's. */
-  saveMounted(tags: SnapshotTags, mounter: NonNullable<ResticLaunchOptions['mounter']>, work: ResticOperationOptions): Started {
+  saveMounted(
+    tags: SnapshotTags,
+    mounter: NonNullable<ResticLaunchOptions['mounter']>,
+    work: ResticOperationOptions,
+  ): Started {
     const args = [...listBackupArgs(tags), '--ignore-inode', `/${basename(mounter.directory)}`];
     return this.#start('append', args, work, { mounter });
   }
@@ -105,7 +109,10 @@ export class Repository {
   /**
    * Checks the structure, and reads the given part of the data. Returns the damage, if any. Rejects if the check cannot run.
    */
-  async findDamage([part, parts]: readonly [number, number], work: ResticOperationOptions): Promise<string | undefined> {
+  async findDamage(
+    [part, parts]: readonly [number, number],
+    work: ResticOperationOptions,
+  ): Promise<string | undefined> {
     if (!(await this.files.has({ type: 'config', name: 'config' }, work.signal)))
       return `${this.files.name}/config is missing`;
     try {

@@ -9,7 +9,10 @@ export interface Ipv4Range {
 }
 
 /** Returns the ranges to allocate from: the DHCP ranges if any, else the subnet without its first and last address. */
-export function allocatableRanges(ipv4: { readonly address: string; readonly dhcpRanges: readonly string[] }) {
+export function allocatableRanges(ipv4: {
+  readonly address: string;
+  readonly dhcpRanges: readonly string[];
+}) {
   const usable = usableRange(ipv4.address);
   if (ipv4.dhcpRanges.length === 0) return [usable];
   return ipv4.dhcpRanges

@@ -9,7 +9,9 @@ export interface PeerCertificateSource {
  * Node 24's `getPeerX509Certificate` never frees the rest of the chain, and so leaks 8 kB for each certificate that a peer
  * adds.
  */
-export function readPeerCertificate(connection: PeerCertificateSource | undefined): X509Certificate | undefined {
+export function readPeerCertificate(
+  connection: PeerCertificateSource | undefined,
+): X509Certificate | undefined {
   const raw = connection?.getPeerCertificate()?.raw;
   return raw === undefined ? undefined : new X509Certificate(raw);
 }

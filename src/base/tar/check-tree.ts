@@ -29,7 +29,9 @@ export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type
     let parent = parentOf(name);
     for (; !isDirectory.has(parent); parent = parentOf(parent)) remember(parent, true);
     if (isDirectory.get(parent) === false)
-      throw new Error(`${printableEntryName(name)} is below ${printableEntryName(parent)}, which is not a directory`);
+      throw new Error(
+        `${printableEntryName(name)} is below ${printableEntryName(parent)}, which is not a directory`,
+      );
     remember(name, type === 'directory');
   };
 }

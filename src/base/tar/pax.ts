@@ -25,7 +25,8 @@ export async function readExtensions(reader: ByteReader, maxBytes: number) {
     if (!/[xgLKV]/.test(type) || !isTarHeader(header)) return { blocks, records };
     const sizeBytes = readSize(header);
     readBytes += tarBlockBytes + sizeBytes;
-    if (sizeBytes < 0 || readBytes > maxBytes) throw malformedArchiveError('the headers of an entry are too long');
+    if (sizeBytes < 0 || readBytes > maxBytes)
+      throw malformedArchiveError('the headers of an entry are too long');
     const block = await reader.exactly(tarBlockBytes + paddedBytes(sizeBytes));
     const body = block.subarray(tarBlockBytes, tarBlockBytes + sizeBytes);
     const key = longNameKeys[type];

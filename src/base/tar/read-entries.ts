@@ -72,7 +72,8 @@ function describe(
   const mtime = records.get('mtime') ?? String(readNumber(header, 136, 12));
   const readId = (key: string, at: number): number =>
     readCount(records.get(key) ?? String(readNumber(header, at, 8)));
-  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime)) throw malformedArchiveError(`${printableEntryName(name)} has an invalid time`);
+  if (!/^-?\d{1,18}(\.\d+)?$/.test(mtime))
+    throw malformedArchiveError(`${printableEntryName(name)} has an invalid time`);
   return {
     name,
     type,

@@ -41,7 +41,8 @@ function check(sizeBytes: number, extents: readonly Extent[], storedBytes: numbe
     end = at + lengthBytes;
     sum += lengthBytes;
   }
-  if (end > sizeBytes || sum !== storedBytes) throw malformedArchiveError('the parts of a sparse file do not add up');
+  if (end > sizeBytes || sum !== storedBytes)
+    throw malformedArchiveError('the parts of a sparse file do not add up');
   return { sizeBytes, extents };
 }
 

@@ -115,7 +115,8 @@ async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
 
 async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: TakeFlags) {
   const ran = new Set<PlannedInstance>();
-  for (const instance of group.instances) if (await stopAndDisableSource(adoption, instance, force)) ran.add(instance);
+  for (const instance of group.instances)
+    if (await stopAndDisableSource(adoption, instance, force)) ran.add(instance);
   const before = await describeRest(adoption, group);
   const shared = [];
   for (const disk of listDisks(group)) {
@@ -141,7 +142,9 @@ async function release(adoption: Adoption, group: Group, ran: ReadonlySet<Planne
 /** Returns the originals' last start times, so that a start in between can be detected. Throws if one is running. */
 async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
   const originals = await Promise.all(instances.map((instance) => readSourceObject(adoption, instance)));
-  const awake = originals.find((original) => !isStopped(original) || readSavedSourceConfig(original) === undefined);
+  const awake = originals.find(
+    (original) => !isStopped(original) || readSavedSourceConfig(original) === undefined,
+  );
   if (awake !== undefined) throw new Error(`the original of ${awake.name} was started during the adoption`);
   return originals.map((original) => original.last_used_at).join();
 }

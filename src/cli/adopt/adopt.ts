@@ -18,7 +18,12 @@ import { withAdoption, type AdoptFlags, type Adoption } from './open-adoption.ts
 import { planAdoption, withDependencies } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
 import type { Disk, PlannedAdoptionObject } from './plan.ts';
-import { grantBridgesToNamespace, adoptProxy, joinGroups, createMissingSharedObjects } from './create-missing-shared-objects.ts';
+import {
+  grantBridgesToNamespace,
+  adoptProxy,
+  joinGroups,
+  createMissingSharedObjects,
+} from './create-missing-shared-objects.ts';
 import { readInventory } from './read-inventory.ts';
 import { findUnadoptedDisks, adoptGroup, type TakeFlags } from './adopt-group.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -97,7 +102,9 @@ export function undoAdoption(
         const stages = await readStages(adoption, listDisks(group));
         if (stages.includes('confirmed'))
           throw new UsageError(`${describeGroup(group)}: already confirmed, so it cannot be undone`);
-        const isParked = group.instances.some(({ original }) => readSavedSourceConfig(original) !== undefined);
+        const isParked = group.instances.some(
+          ({ original }) => readSavedSourceConfig(original) !== undefined,
+        );
         if (!isParked && !stages.includes('taken')) {
           if (flags.all !== true)
             console.error(`${describeGroup(group)}: not adopted; there is nothing to undo`);
@@ -258,7 +265,8 @@ function requireOldBridges({ inventory }: Adoption, { instances }: Group): void 
     .flatMap(({ networks }) => networks)
     .find(
       (one) =>
-        readSavedSourceConfig(one) !== undefined && nics.some(({ network, parent }) => (network ?? parent) === one.name),
+        readSavedSourceConfig(one) !== undefined &&
+        nics.some(({ network, parent }) => (network ?? parent) === one.name),
     );
   if (taken !== undefined)
     throw new UsageError(`it would have no network; run "muster adopt network ${taken.name} --undo" first`);

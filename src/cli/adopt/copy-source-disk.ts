@@ -13,7 +13,11 @@ import type { Disk } from './plan.ts';
 import { snapshotAdoptedDisk, type MissingSnapshot } from './snapshots.ts';
 
 /** Runs one copy pass over the original's current state. Returns true if no data had to be copied. */
-export async function copySourceDisk(adoption: Adoption, disk: Disk, pass: 'changing' | 'last'): Promise<boolean> {
+export async function copySourceDisk(
+  adoption: Adoption,
+  disk: Disk,
+  pass: 'changing' | 'last',
+): Promise<boolean> {
   const { api, signal } = adoption;
   using _mounted =
     chooseCopyMethod(adoption, disk) === 'mounted'

@@ -14,7 +14,10 @@ import type { PlannedAdoptionObject, PlannedInstance } from './plan.ts';
 const usedAsFound = [namespaces.kind, storagePools.kind, clusterGroups.kind];
 
 /** Creates the missing objects. Existing ones are not changed, because a user may have fixed them since. */
-export async function createMissingSharedObjects(adoption: Adoption, planned: Iterable<PlannedAdoptionObject>): Promise<void> {
+export async function createMissingSharedObjects(
+  adoption: Adoption,
+  planned: Iterable<PlannedAdoptionObject>,
+): Promise<void> {
   const { asked, clusterApi, inventory, signal } = adoption;
   for (const one of planned) {
     const { resource, object } = one;

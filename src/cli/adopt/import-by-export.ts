@@ -84,7 +84,8 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly AdaptedSna
       );
     } finally {
       // Errors are ignored, because the Image expires anyway.
-      for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => [])) await releaseImage(job, image);
+      for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => []))
+        await releaseImage(job, image);
     }
   }
 }

@@ -16,7 +16,9 @@ const modulesKey = 'linux.kernel_modules';
 /** The name of a kernel module that does not exist. An original that requires it cannot start. */
 export const startBlockingKernelModule = 'adopted-by-muster';
 
-export function readSavedSourceConfig({ config }: Pick<LxdObjectBase, 'config'>): SavedSourceConfig | undefined {
+export function readSavedSourceConfig({
+  config,
+}: Pick<LxdObjectBase, 'config'>): SavedSourceConfig | undefined {
   try {
     const kept: unknown = JSON.parse(config?.[preAdoptionSettingsKey] ?? '');
     if (!isJsonObject(kept) || !isJsonObject(kept['config'])) return undefined;
@@ -47,5 +49,7 @@ export function configBeforeAdoption(object: Pick<LxdObjectBase, 'config'>): Lxd
   // grant, and a user who may not set the real key could otherwise forge the saved one.
   const isBlocked = object.config?.[modulesKey] === startBlockingKernelModule && modules !== undefined;
   const config = { ...object.config, ...kept, ...(isBlocked && { [modulesKey]: modules }) };
-  return Object.fromEntries(Object.entries(config).filter(([key, value]) => key !== preAdoptionSettingsKey && value !== ''));
+  return Object.fromEntries(
+    Object.entries(config).filter(([key, value]) => key !== preAdoptionSettingsKey && value !== ''),
+  );
 }

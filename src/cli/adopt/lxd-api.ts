@@ -62,7 +62,8 @@ export class LxdApi {
     while (type === 'async') {
       const { status_code: code = 0, err = '' } = await this.#await(operation.replace(/\?.*/, ''), signal);
       if (code === succeeded) return;
-      if (code >= firstFailure) throw new LxdError(code, `${method} ${path}: ${sanitizeAndTruncateLine(err, 500)}`);
+      if (code >= firstFailure)
+        throw new LxdError(code, `${method} ${path}: ${sanitizeAndTruncateLine(err, 500)}`);
     }
   }
 
@@ -151,6 +152,9 @@ async function readAnswer(response: IncomingMessage, doing: string): Promise<Ans
   })) as Answer; // LXD's documented response format
   // A slow response has status 200 even if it ends in an error.
   if (statusCode >= firstFailure || answer.type === 'error')
-    throw new LxdError(answer.error_code ?? statusCode, `${doing}: ${sanitizeAndTruncateLine(answer.error ?? '', 500)}`);
+    throw new LxdError(
+      answer.error_code ?? statusCode,
+      `${doing}: ${sanitizeAndTruncateLine(answer.error ?? '', 500)}`,
+    );
   return answer;
 }

@@ -45,7 +45,8 @@ export async function findAdoptedObject(
 
 export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<void> {
   const stored = await adoption.clusterApi.get(resourceOf(disk), disk.object.metadata, adoption.signal);
-  if (stored !== undefined && (await findAdoptedObject(adoption, disk)) === undefined) throw nameTakenError(disk);
+  if (stored !== undefined && (await findAdoptedObject(adoption, disk)) === undefined)
+    throw nameTakenError(disk);
 }
 
 /** Builds the object to create: placed on its target member, and kept stopped by `spec.hold`. */
@@ -80,7 +81,11 @@ export async function buildObjectOnHold(
 }
 
 /** Removes the size from an object that an earlier run created with a limit that its pool cannot enforce. */
-export async function removeDiskSizeLimit(adoption: Adoption, disk: Disk, flags: PlacementFlags): Promise<AdoptedObject> {
+export async function removeDiskSizeLimit(
+  adoption: Adoption,
+  disk: Disk,
+  flags: PlacementFlags,
+): Promise<AdoptedObject> {
   const { spec } = await buildObjectOnHold(adoption, disk, flags);
   const sizes = 'pool' in spec ? { size: spec.size ?? null } : { devices: dropRootSize(spec.devices) };
   return adoption.clusterApi.mergePatch(
@@ -112,7 +117,9 @@ async function findSize(
   if (!isBlock) return keepsLimit ? undefined : { size: undefined };
   if (here !== undefined && chooseCopyMethod(adoption, disk) === 'folders') {
     const { pid, directory } = here.daemon;
-    return { size: `${(await stat(`/proc/${pid}/root${directory}/${findSourceDiskPath(disk)}/root.img`)).size}` };
+    return {
+      size: `${(await stat(`/proc/${pid}/root${directory}/${findSourceDiskPath(disk)}/root.img`)).size}`,
+    };
   }
   const said = isInstance(disk)
     ? Object.values(disk.original.expanded_devices ?? {}).find(({ path }) => path === '/')
@@ -124,7 +131,10 @@ async function findSize(
 
 /** Throws if the original was adopted under another name and renamed since. It must not run beside its adopted copy. */
 export async function requireNoAdoptedCopy(adoption: Adoption, instance: PlannedInstance): Promise<void> {
-  if (readSavedSourceConfig(instance.original) === undefined || (await findAdoptedObject(adoption, instance)) !== undefined)
+  if (
+    readSavedSourceConfig(instance.original) === undefined ||
+    (await findAdoptedObject(adoption, instance)) !== undefined
+  )
     return;
   const { items } = await adoption.clusterApi.list(instances, {}, adoption.signal);
   const twin = items.find(({ metadata }) => metadata.annotations?.[oldIdAnnotation] === idOf(instance));
@@ -140,7 +150,11 @@ function idOf(disk: Disk): string {
 }
 
 /** Waits until the disk is created and nothing blocks a start. */
-export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: AdoptedObject): Promise<void> {
+export async function waitUntilPrepared(
+  adoption: Adoption,
+  disk: Disk,
+  object: AdoptedObject,
+): Promise<void> {
   if (isInstance(disk))
     await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // the plan built this object as an Instance
   else
@@ -159,7 +173,11 @@ export function setStage(
   return clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, patch, {}, signal);
 }
 
-export async function waitUntilRunning(adoption: Adoption, object: AdoptedObject, running: boolean): Promise<void> {
+export async function waitUntilRunning(
+  adoption: Adoption,
+  object: AdoptedObject,
+  running: boolean,
+): Promise<void> {
   const done = running ? 'runs' : 'is stopped';
   await waitForInstance(adoption, object as Instance, {
     evaluate: (seen) => evaluateStartStopProgress(seen, running),

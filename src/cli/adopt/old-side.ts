@@ -3,7 +3,11 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { LxdObjectBase, LxdInstance, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { preAdoptionSettingsKey } from '../../lxd/translate-config.ts';
-import { startBlockingKernelModule, buildReversibleConfigChange, readSavedSourceConfig } from './kept-config.ts';
+import {
+  startBlockingKernelModule,
+  buildReversibleConfigChange,
+  readSavedSourceConfig,
+} from './kept-config.ts';
 import { LxdError } from './lxd-api.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
@@ -39,10 +43,18 @@ export function isStopped({ status }: LxdInstance): boolean {
 }
 
 /** Stops the original, and prevents both autostart and a manual start. Returns whether it was running. */
-export async function stopAndDisableSource(side: OldSide, instance: PlannedInstance, isForced: boolean): Promise<boolean> {
+export async function stopAndDisableSource(
+  side: OldSide,
+  instance: PlannedInstance,
+  isForced: boolean,
+): Promise<boolean> {
   const { api, lasting } = side;
   const found = await readSourceObject(side, instance);
-  await setConfig(side, instance, buildReversibleConfigChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
+  await setConfig(
+    side,
+    instance,
+    buildReversibleConfigChange(found, { 'boot.autostart': 'false' }, !isStopped(found)),
+  );
   // Read the state again, because the write above has waited for any stop that was in progress.
   if (!isStopped(await readSourceObject(side, instance))) {
     // A frozen instance would not react to the shutdown request.
@@ -94,7 +106,11 @@ export async function storeServerId({ api, inventory, signal }: Adoption): Promi
 }
 
 /** Retries while the instance is busy: a shutdown continues after its run is killed, and for a while after it has failed. */
-async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: LxdConfigMap): Promise<void> {
+async function setConfig(
+  { api, signal }: OldSide,
+  instance: PlannedInstance,
+  config: LxdConfigMap,
+): Promise<void> {
   for (let seconds = 0; ; seconds += 1) {
     try {
       await api.change('PATCH', pathOf(instance), { config }, signal);
@@ -110,7 +126,10 @@ async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, co
  * Returns an annotation with cloud-init's instance ID, or none if cloud-init never ran. The guest's file is preferred, because
  * the ID may come from a seed on the disk instead of the daemon.
  */
-export async function readCloudInitId({ api, signal }: OldSide, instance: PlannedInstance): Promise<LxdConfigMap> {
+export async function readCloudInitId(
+  { api, signal }: OldSide,
+  instance: PlannedInstance,
+): Promise<LxdConfigMap> {
   const { type, config } = instance.original;
   const file = await api
     .open(pathOf(instance, '/files', 'path=/var/lib/cloud/data/instance-id'), signal)

@@ -58,7 +58,12 @@ export function planAdoption(planning: PlanningContext): Plan {
   const groups = inventory.groups
     .filter(({ name }) => name !== defaultClusterGroup)
     .map((group) =>
-      planObject(planning, clusterGroups, { kind: 'group', name: group.name }, { spec: pickDescription(group) }),
+      planObject(
+        planning,
+        clusterGroups,
+        { kind: 'group', name: group.name },
+        { spec: pickDescription(group) },
+      ),
     );
   return {
     shared: [
@@ -85,7 +90,10 @@ export function planAdoption(planning: PlanningContext): Plan {
 }
 
 /** Returns the objects and their dependencies, each once and in dependency order. */
-export function withDependencies(planned: readonly PlannedAdoptionObject[], seen = new Set<PlannedAdoptionObject>()): ReadonlySet<PlannedAdoptionObject> {
+export function withDependencies(
+  planned: readonly PlannedAdoptionObject[],
+  seen = new Set<PlannedAdoptionObject>(),
+): ReadonlySet<PlannedAdoptionObject> {
   for (const one of planned) {
     if (seen.has(one)) continue;
     withDependencies(one.needs, seen);
@@ -231,6 +239,9 @@ function findRootPool(devices: LxdDevices): string {
   return Object.values(devices).find(({ type, path }) => type === 'disk' && path === '/')?.['pool'] ?? '';
 }
 
-function listPresent(all: ReadonlyMap<string, PlannedAdoptionObject>, names: readonly string[]): readonly PlannedAdoptionObject[] {
+function listPresent(
+  all: ReadonlyMap<string, PlannedAdoptionObject>,
+  names: readonly string[],
+): readonly PlannedAdoptionObject[] {
   return names.flatMap((name) => all.get(name) ?? []);
 }

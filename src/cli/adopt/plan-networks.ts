@@ -125,7 +125,11 @@ function planManaged(
   });
 }
 
-function planParent(planning: PlanningContext, project: OldProject, nic: LxdConfigMap): PlannedAdoptionObject | undefined {
+function planParent(
+  planning: PlanningContext,
+  project: OldProject,
+  nic: LxdConfigMap,
+): PlannedAdoptionObject | undefined {
   const { nictype, parent, vlan } = nic;
   try {
     const spec = describeParentNetwork(nic, planning.nameOf({ kind: 'project', name: project.name }), '');

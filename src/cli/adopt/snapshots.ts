@@ -36,7 +36,8 @@ export async function listMissingSnapshots(
       await waitUntilTaken(adoption, known);
       continue;
     }
-    if (fitted.name !== fitted.was) console.error(sanitizeLine(`snapshot ${fitted.was} becomes ${named.name}`));
+    if (fitted.name !== fitted.was)
+      console.error(sanitizeLine(`snapshot ${fitted.was} becomes ${named.name}`));
     if ('stateful' in original && original.stateful === true)
       console.error(`${named.name} is adopted without its memory state`);
     missing.push({ ...fitted, original });

@@ -55,7 +55,9 @@ export async function listPoints(
     {
       title: 'CONTENTS',
       cell: (one) =>
-        summarizeRestorePoint(of === undefined ? one.spec : { ...one.spec, items: itemsOf(one), omittedItems: 0 }),
+        summarizeRestorePoint(
+          of === undefined ? one.spec : { ...one.spec, items: itemsOf(one), omittedItems: 0 },
+        ),
     },
     {
       title: 'ITEMS',
@@ -81,7 +83,9 @@ export async function listPoints(
   process.stdout.write(formatObjects(points, columns, flags.output));
   const earlier = of && points.find((one) => findItemByIdentity(one, of, present, 'own') === undefined);
   if (earlier)
-    console.error(`Note: ${earlier.metadata.name} and those before it are of an earlier ${describeSnapshotSource(of)}`);
+    console.error(
+      `Note: ${earlier.metadata.name} and those before it are of an earlier ${describeSnapshotSource(of)}`,
+    );
 }
 
 function findItem(point: RestorePoint, of: OperationSpec['of'], present: readonly KubernetesObject[]) {
@@ -112,7 +116,9 @@ export async function restoreFromPoint(
     signal,
   );
   if (existing !== undefined && overwrite !== true)
-    throw new Error(`${describeSnapshotSource(target)} already exists; pass --as NAME, or --overwrite to replace it`);
+    throw new Error(
+      `${describeSnapshotSource(target)} already exists; pass --as NAME, or --overwrite to replace it`,
+    );
   const restorePoint = point.metadata.name;
   const request = {
     of: { ...of, name },

@@ -42,7 +42,10 @@ function findSurvivor({ members, hosts, cephDisks: osds, ceph }: CloudInventory)
 }
 
 /** Force-deletes the lost Ceph cluster and disks. The controller marks its pools, so that the next one recreates them. */
-async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: CloudInventory): Promise<void> {
+async function forget(
+  connection: ClusterConnection,
+  { ceph, cephDisks: disks }: CloudInventory,
+): Promise<void> {
   const { clusterApi, signal } = connection;
   await requireFeatureLevel(connection, 'backupRestores', 'cloud init --anew');
   const { pools } = await readObjects(connection);

@@ -17,7 +17,11 @@ export interface PlanFlags extends GlobalFlags {
 const limitMs = 10 * 60_000;
 
 /** Shows the plan, asks for confirmation, and applies it. Returns false after a dry run. */
-export async function applySetup(desired: CloudSetup, survey: CloudInventory, flags: PlanFlags): Promise<boolean> {
+export async function applySetup(
+  desired: CloudSetup,
+  survey: CloudInventory,
+  flags: PlanFlags,
+): Promise<boolean> {
   const problems = validateSetup(desired, survey);
   if (problems.length > 0)
     throw new UsageError(`no disk was changed, because\n${problems.map((one) => `  ${one}`).join('\n')}`);

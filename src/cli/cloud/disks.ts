@@ -119,7 +119,9 @@ export async function wipeDisk(
     );
   const question = `Destroy the ${disk.content ?? 'rest'} on ${path} of ${member} (${humanizeBytes(disk.sizeBytes)})?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was wiped');
-  await withCluster(flags.kubeconfig, (connection) => requestMemberResources(connection, member, buildDiskWipeQuery(disk)));
+  await withCluster(flags.kubeconfig, (connection) =>
+    requestMemberResources(connection, member, buildDiskWipeQuery(disk)),
+  );
   console.error(`${path} of ${member} wiped`);
 }
 

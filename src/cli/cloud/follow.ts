@@ -48,7 +48,12 @@ export async function waitForCloudObjects(
 }
 
 /** Returns the objects that `muster cloud` creates, in dependency order. */
-export function listCloudObjects({ ceph, cephDisks, pools, networks }: CloudObjects): readonly ObjectWithConditions[] {
+export function listCloudObjects({
+  ceph,
+  cephDisks,
+  pools,
+  networks,
+}: CloudObjects): readonly ObjectWithConditions[] {
   const { localPool, remotePool, filePool, uplink, network } = cloudObjectNames;
   return [
     ...cephDisks,

@@ -46,7 +46,8 @@ export async function enrollCloudMembers(
     throw new UsageError(
       'this host is not a member; run this command on a member, and "muster cloud join" here',
     );
-  const self = held ?? (preseed === undefined ? await askSelf(flags) : findLocalNameAndAddress(flags, preseed));
+  const self =
+    held ?? (preseed === undefined ? await askSelf(flags) : findLocalNameAndAddress(flags, preseed));
   if (preseed !== undefined) requireInitiator(self, preseed);
   const plan = {
     kind: 'bootstrap',

@@ -67,7 +67,11 @@ export function formatPlan({ disks, changes }: CloudPlan): string {
   return lines.map((line) => `  ${line}\n`).join('');
 }
 
-function take(requests: readonly DiskSetup[] = [], purpose: string, { hosts }: CloudInventory): readonly TakenDisk[] {
+function take(
+  requests: readonly DiskSetup[] = [],
+  purpose: string,
+  { hosts }: CloudInventory,
+): readonly TakenDisk[] {
   return requests.flatMap(({ member, path }) =>
     hosts.flatMap((host) => {
       const disk = host.name === member ? findDisk(host, path) : undefined;
@@ -99,7 +103,11 @@ function planLocal(
   return [{ resource: storagePools, name, stored, spec: { ...own, members: [...had, ...added] }, what }];
 }
 
-function planCeph(desired: CephSetup, disks: readonly TakenDisk[], survey: CloudInventory): readonly Change[] {
+function planCeph(
+  desired: CephSetup,
+  disks: readonly TakenDisk[],
+  survey: CloudInventory,
+): readonly Change[] {
   const { fileSystem, publicNetwork, clusterNetwork, config } = desired;
   const { ceph: stored, pools } = survey;
   const changes: Change[] = [];
@@ -218,11 +226,15 @@ function chooseSubnet({ hosts, networks: all }: CloudInventory): string {
 }
 
 /** Changes only those devices of the default profile that still have a new cluster's values. */
-function planProfile({ local, ceph, ovn }: CloudSetup, { freeProfile: stored }: CloudInventory): readonly Change[] {
+function planProfile(
+  { local, ceph, ovn }: CloudSetup,
+  { freeProfile: stored }: CloudInventory,
+): readonly Change[] {
   const { root, eth0 } = stored?.spec.devices ?? {};
   const best = ceph === undefined ? local && cloudObjectNames.localPool : cloudObjectNames.remotePool;
   const pool = root?.disk?.pool === 'local' ? best : undefined;
-  const network = eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudObjectNames.network : undefined;
+  const network =
+    eth0?.nic?.network === 'musterbr0' && ovn !== undefined ? cloudObjectNames.network : undefined;
   if (pool === undefined && network === undefined) return [];
   const devices = { root: pool && { disk: { pool } }, eth0: network && { nic: { network } } };
   const what = `a root disk in the pool "${pool ?? root?.disk?.pool ?? ''}" and a NIC on "${network ?? eth0?.nic?.network ?? ''}"`;

@@ -12,7 +12,14 @@ import {
   findRangeProblem,
   findSubnetProblem,
 } from './validate-setup.ts';
-import { describeDisks, diskColumns, findDisk, findByName, type CloudHost, type CloudInventory } from './survey.ts';
+import {
+  describeDisks,
+  diskColumns,
+  findDisk,
+  findByName,
+  type CloudHost,
+  type CloudInventory,
+} from './survey.ts';
 import {
   localDrivers,
   type CephSetup,

@@ -50,7 +50,9 @@ function describeMember(
   { metadata: { name }, spec, status }: Member,
   { ceph, cephDisks, pools }: CloudObjects,
 ): readonly string[] {
-  const part = findByName(pools, cloudObjectNames.localPool)?.status?.members?.find((one) => one.name === name);
+  const part = findByName(pools, cloudObjectNames.localPool)?.status?.members?.find(
+    (one) => one.name === name,
+  );
   const disks = cephDisks.filter((disk) => disk.spec.member === name);
   const up = disks.filter((disk) => isTrue(disk.status, 'Ready'));
   const seat = ceph?.status?.monitors?.find(({ member }) => member === name);

@@ -59,7 +59,10 @@ export async function readObjects({ clusterApi, signal }: ClusterConnection): Pr
 }
 
 /** With `only`, surveys only that member's host. */
-export async function readCloudInventory(connection: ClusterConnection, only?: string): Promise<CloudInventory> {
+export async function readCloudInventory(
+  connection: ClusterConnection,
+  only?: string,
+): Promise<CloudInventory> {
   const { clusterApi, signal } = connection;
   const objects = await readObjects(connection);
   const names = withoutWitnesses(objects.members)

@@ -184,7 +184,10 @@ export function findRangeProblem(
 }
 
 /** Reports existing pools and networks of another type that have the names which the cloud needs. */
-function checkNames({ local, ceph, ovn }: CloudSetup, { pools, networks }: CloudInventory): readonly string[] {
+function checkNames(
+  { local, ceph, ovn }: CloudSetup,
+  { pools, networks }: CloudInventory,
+): readonly string[] {
   const { localPool, remotePool, filePool, network } = cloudObjectNames;
   const isForeign = (name: string): boolean =>
     pools.some((pool) => pool.metadata.name === name && !usesManagedCeph(pool));

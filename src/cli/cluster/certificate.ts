@@ -4,7 +4,10 @@ import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { messageHasFingerprint } from '../../api/legacy-messages.ts';
 import { systemClock } from '../../base/clock.ts';
-import { apiCertificateSecretRef, storeApiCertificate } from '../../membership/client/api-certificate-secret.ts';
+import {
+  apiCertificateSecretRef,
+  storeApiCertificate,
+} from '../../membership/client/api-certificate-secret.ts';
 import {
   coversHost,
   readCertificateChain,

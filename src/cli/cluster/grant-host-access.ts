@@ -35,7 +35,9 @@ export function parseGrant(
     const [field = '', ...rest] = word.split('=');
     const value = rest.join('=');
     if (!fields.has(field))
-      throw new UsageError(`a grant has no field "${field}"; ${suggestValidValues(field, [...fields.keys()])}`);
+      throw new UsageError(
+        `a grant has no field "${field}"; ${suggestValidValues(field, [...fields.keys()])}`,
+      );
     const isList = Array.isArray(fields.get(field));
     if (isList ? value === '' : value !== 'true')
       throw new UsageError(`"${word}" grants nothing; write ${field}=${isList ? 'VALUE' : 'true'}`);

@@ -6,7 +6,12 @@ import { compromisedAnnotation } from '../../api/names.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { requestRotation, outdatedKubeconfigError, isUntrustedCertificateError, waitUntilSettled } from './rotate-authority.ts';
+import {
+  requestRotation,
+  outdatedKubeconfigError,
+  isUntrustedCertificateError,
+  waitUntilSettled,
+} from './rotate-authority.ts';
 
 const timeoutMs = 60_000;
 // A member renews the kubeconfig on its own host, and may lag briefly behind the contacted member.

@@ -83,7 +83,10 @@ async function findAllLosses(connection: ClusterConnection, name: string): Promi
   return [...(await findDataLostByRemoval(connection, name)), ...(await findCephDisks(connection, name))];
 }
 
-export async function findDataLostByRemoval({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+export async function findDataLostByRemoval(
+  { clusterApi, signal }: ClusterConnection,
+  name: string,
+): Promise<string[]> {
   const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   const stored = await clusterApi.list(images, {}, signal);
   const volumes = await clusterApi.list(storageVolumes, {}, signal);

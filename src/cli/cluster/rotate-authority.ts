@@ -178,7 +178,9 @@ async function look(connection: ClusterConnection): Promise<Look> {
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const { items } = await clusterApi.list(members, {}, signal);
   // A Member without an id is declared for a host that has not joined yet.
-  const late = items.filter((member) => member.status?.id !== undefined && !hasReachedRotationStep(member, view));
+  const late = items.filter(
+    (member) => member.status?.id !== undefined && !hasReachedRotationStep(member, view),
+  );
   const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name);
   const said = findCondition(cluster?.status, rotationCondition);
   return {

@@ -56,7 +56,8 @@ export async function printCompose(
       .flatMap(listReplicas),
   ];
   const missingPaths = listHostPaths(created).filter((path) => !existsSync(path));
-  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)]) console.error(sanitizeLine(line));
+  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)])
+    console.error(sanitizeLine(line));
   if (objects.some(({ kind }) => kind === secrets.kind))
     console.error(
       'The output has Secrets with the values of secrets and env_file; keep it out of version control.',

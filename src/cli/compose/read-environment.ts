@@ -57,7 +57,8 @@ export async function readEnvironment(
 
 function isVariable(name: string, value: string): boolean {
   return (
-    findConfigEntryProblem([`environment.${name}`, ''], instanceConfigPrefixes) === undefined && !value.includes('\0')
+    findConfigEntryProblem([`environment.${name}`, ''], instanceConfigPrefixes) === undefined &&
+    !value.includes('\0')
   );
 }
 

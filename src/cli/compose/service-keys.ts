@@ -25,7 +25,8 @@ import type { Scope } from './substitute.ts';
 import { readSeconds, readSize } from './units.ts';
 import { nameInstance } from './read-names.ts';
 
-export const buildUnsupportedMessage = 'Muster does not build images: push the image to a registry, and set "image"';
+export const buildUnsupportedMessage =
+  'Muster does not build images: push the image to a registry, and set "image"';
 export const singleNetworkMessage =
   'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
 

@@ -68,7 +68,10 @@ function resolve({ name, operator, fill }: Reference, scope: Scope, site: ValueL
   if (operator.endsWith('-')) return fill();
   const problem = `the variable ${sanitizeAndTruncateLine(name, 80)} is ${found === '' ? 'empty' : 'not set'}`;
   if (operator.endsWith('?'))
-    throw new DocumentError(site, `${problem}: ${sanitizeAndTruncateLine(fill(), 200) || 'set it, for example in .env'}`);
+    throw new DocumentError(
+      site,
+      `${problem}: ${sanitizeAndTruncateLine(fill(), 200) || 'set it, for example in .env'}`,
+    );
   scope.note(site.key, `${problem}; using an empty string`);
   return '';
 }

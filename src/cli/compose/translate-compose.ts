@@ -67,7 +67,10 @@ const projectLabel = 'app.kubernetes.io/part-of';
 const maxSetNameChars = 59;
 
 /** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */
-export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<ComposeTranslation> {
+export async function translateCompose(
+  document: YamlNode,
+  options: ComposeOptions,
+): Promise<ComposeTranslation> {
   refuseVersion1(document);
   if (document.kind === 'mapping') checkKeys(document);
   if (childOf(document, 'services')?.kind !== 'mapping')
@@ -124,7 +127,8 @@ async function readVariables(
 
 function noteTopLevel(fields: MapFieldReader, note: Scope['note']): void {
   const sections = ['configs', 'networks', 'secrets', 'services', 'volumes'];
-  for (const key of listUnhandledKeys(fields, [...sections, 'name', 'version'])) note(key, 'is not supported');
+  for (const key of listUnhandledKeys(fields, [...sections, 'name', 'version']))
+    note(key, 'is not supported');
   if (fields.has('networks')) note('networks', singleNetworkMessage);
   for (const section of ['configs', 'networks', 'secrets'].map((key) => fields.map(key))) {
     for (const entry of section.names().map((name) => section.map(name))) {

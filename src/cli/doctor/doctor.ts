@@ -29,7 +29,9 @@ interface DoctorFlags extends GlobalFlags {
 export async function runDoctor(flags: DoctorFlags): Promise<void> {
   const findings = await listFindings(flags);
   const { output } = flags;
-  process.stdout.write(output === 'table' ? formatFindings(findings) : formatJsonOrYaml({ findings }, output));
+  process.stdout.write(
+    output === 'table' ? formatFindings(findings) : formatJsonOrYaml({ findings }, output),
+  );
   process.exitCode = exitCodeOf(findings);
 }
 

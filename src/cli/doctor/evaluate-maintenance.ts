@@ -84,7 +84,10 @@ export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] 
 }
 
 /** A hold follows every upgrade, so it is not a warning, which would change the exit code. */
-export function evaluateFeatureLevelHold(cluster: Cluster | undefined, members: readonly Member[]): readonly Finding[] {
+export function evaluateFeatureLevelHold(
+  cluster: Cluster | undefined,
+  members: readonly Member[],
+): readonly Finding[] {
   const hold = findUpgradeHold(cluster, members);
   if (hold === undefined) return [];
   return [

@@ -5,12 +5,22 @@ import { members } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { provisionHost, type ProvisionHostDeps } from './provision-host.ts';
-import { beginClusterBootstrap, createBootstrapGoal, endClusterBootstrap, readClusterBootstrap } from './founding.ts';
+import {
+  beginClusterBootstrap,
+  createBootstrapGoal,
+  endClusterBootstrap,
+  readClusterBootstrap,
+} from './founding.ts';
 import { createRecord, listRecords, type HostRecord } from './host-record.ts';
 import type { HostProvider, HostState } from './host-provider.ts';
 import { createJoinGoal } from './join-goal.ts';
 import { maasMachineAnnotation, storeMaasServer } from './maas/maas-server.ts';
-import { findMaasServer, requireSameHostProvider, withHostProvider, type HostProviderFlags } from './open-source.ts';
+import {
+  findMaasServer,
+  requireSameHostProvider,
+  withHostProvider,
+  type HostProviderFlags,
+} from './open-source.ts';
 import { readInstallation, type InstallFlags, type Installation } from './read-installation.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
 import { maxTimeoutMs } from '../program/flags.ts';
@@ -74,7 +84,8 @@ async function foundCluster(
     );
   requireSameHostProvider(host, making.source);
   if (
-    (await provisionHost(host, createBootstrapGoal(kubeconfig, founding, making.installation), making)) === undefined
+    (await provisionHost(host, createBootstrapGoal(kubeconfig, founding, making.installation), making)) ===
+    undefined
   )
     throw new Error(`${name} has not bootstrapped the cluster`);
   await withCluster(kubeconfig, async (connection) => {

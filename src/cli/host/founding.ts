@@ -50,9 +50,12 @@ export function createBootstrapGoal(
     async findMissing({ addresses = [] }) {
       const problems = await Promise.all(
         (existsSync(kubeconfig) ? [] : addresses.slice(0, maxAddresses)).map((address) =>
-          fetchKubeconfig({ key, port: kubeconfigHandoverPort }, address, (text) => rewrite(kubeconfig, text)).then(
+          fetchKubeconfig({ key, port: kubeconfigHandoverPort }, address, (text) =>
+            rewrite(kubeconfig, text),
+          ).then(
             () => '',
-            (error: unknown) => `no kubeconfig from ${address} yet (${sanitizeAndTruncateLine(describeError(error), 120)})`,
+            (error: unknown) =>
+              `no kubeconfig from ${address} yet (${sanitizeAndTruncateLine(describeError(error), 120)})`,
           ),
         ),
       );

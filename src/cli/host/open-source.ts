@@ -49,7 +49,10 @@ const onlyFor = {
 } as const;
 
 /** Runs with the source that the flags select for new hosts. */
-export async function withHostProvider<T>(flags: HostProviderFlags, run: (source: HostProvider) => Promise<T>): Promise<T> {
+export async function withHostProvider<T>(
+  flags: HostProviderFlags,
+  run: (source: HostProvider) => Promise<T>,
+): Promise<T> {
   const foreign = onlyFor[flags.from === 'vm' ? 'maas' : 'vm'].find(
     (name) => String(flags[name] ?? '') !== '',
   );
@@ -82,7 +85,8 @@ export async function withProviderOfHost<T>(
   if (host.source === 'maas') return checked(await createMaasHostProvider(await findMaasServer(flags)));
   return withCluster(
     { file: flags.on ?? flags.kubeconfig, context: flags.onContext },
-    async (own) => checked(await createVmHostProvider({ ...own, namespace: host.namespace ?? own.namespace })),
+    async (own) =>
+      checked(await createVmHostProvider({ ...own, namespace: host.namespace ?? own.namespace })),
     maxTimeoutMs,
   );
 }
@@ -97,7 +101,11 @@ export function requireSameHostProvider(host: HostRecord, { where }: HostProvide
 }
 
 /** Returns the MAAS server from the flags, or else the one stored in the cluster. */
-export async function findMaasServer({ kubeconfig, maasUrl, maasKeyFile }: ProviderLocationFlags): Promise<MaasServer> {
+export async function findMaasServer({
+  kubeconfig,
+  maasUrl,
+  maasKeyFile,
+}: ProviderLocationFlags): Promise<MaasServer> {
   if ((maasUrl === undefined) !== (maasKeyFile === undefined))
     throw new UsageError('--maas-url URL and --maas-key-file FILE must be used together');
   const server =

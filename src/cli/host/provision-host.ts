@@ -92,7 +92,11 @@ async function look(host: HostRecord, goal: ProvisioningGoal, source: HostProvid
   }
 }
 
-async function releaseHost(host: HostRecord, goal: ProvisioningGoal, { source, report }: ProvisionHostDeps): Promise<boolean> {
+async function releaseHost(
+  host: HostRecord,
+  goal: ProvisioningGoal,
+  { source, report }: ProvisionHostDeps,
+): Promise<boolean> {
   try {
     if (await goal.isUnderway()) return false;
     await source.remove(host);

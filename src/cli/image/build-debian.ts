@@ -130,7 +130,13 @@ export async function buildDebianImage(
       ...(mirror === undefined ? [] : [mirror]),
     );
     if (packages.length > 0) await run('sh', '-ec', installing, rootfs, ...packages);
-    await run('chroot', rootfs, 'sh', '-ec', finishing + (isMachine ? finishVmImageScript : finishingContainer));
+    await run(
+      'chroot',
+      rootfs,
+      'sh',
+      '-ec',
+      finishing + (isMachine ? finishVmImageScript : finishingContainer),
+    );
     report('Packing the image');
     const packed = path.join(work, 'image');
     if (isMachine) {

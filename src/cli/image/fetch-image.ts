@@ -4,7 +4,11 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { imageRemotes, images } from '../../api/generated/resources.ts';
 import { formatImageSource, permanentFailureNote } from '../../api/image/image-source.ts';
-import { nameRemoteImage, imageTypeForVmFlag, type RemoteImageRef } from '../../api/image/remote-image-ref.ts';
+import {
+  nameRemoteImage,
+  imageTypeForVmFlag,
+  type RemoteImageRef,
+} from '../../api/image/remote-image-ref.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';

@@ -89,7 +89,9 @@ async function listRemote(
   );
   const chosen = items
     .filter(({ aliases, architecture, description }) =>
-      words.every((word) => matchesImageFilter(word, [...aliases, description, architecture], { architecture })),
+      words.every((word) =>
+        matchesImageFilter(word, [...aliases, description, architecture], { architecture }),
+      ),
     )
     .toSorted((a, b) => (firstAlias(a) < firstAlias(b) ? -1 : 1));
   if (output === 'json' || output === 'yaml') {

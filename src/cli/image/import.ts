@@ -28,7 +28,13 @@ export async function importOneImage(
   if (/^https?:\/\//.test(file)) {
     const spec = { source: { url: file }, ...imageTypeForVmFlag({ vm }) };
     await waitForImage(connection, await createObject(connection, images, name, { spec }));
-  } else await sendFiles(connection, name, rootfs === undefined ? [file] : [file, rootfs], imageTypeForVmFlag({ vm }));
+  } else
+    await sendFiles(
+      connection,
+      name,
+      rootfs === undefined ? [file] : [file, rootfs],
+      imageTypeForVmFlag({ vm }),
+    );
   console.error(`image "${name}" imported`);
 }
 

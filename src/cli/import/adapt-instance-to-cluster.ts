@@ -35,7 +35,11 @@ export interface AdaptedInstance {
 }
 
 /** Adapts a foreign instance to this cluster's profiles, pools and networks. If one is missing, throws with a suggested fix. */
-export function adaptInstanceToCluster(original: LxdInstance, flags: AdaptInstanceFlags, here: ExistingClusterObjects): AdaptedInstance {
+export function adaptInstanceToCluster(
+  original: LxdInstance,
+  flags: AdaptInstanceFlags,
+  here: ExistingClusterObjects,
+): AdaptedInstance {
   if (!flags.profiles && flags.profile.length > 0)
     throw new UsageError('--profile and --no-profiles cannot be used together');
   if (isApplication(original))
@@ -173,6 +177,8 @@ function fitDisk(
 function requireHere(what: string, name: string, known: readonly string[] | undefined, wayOn: string): void {
   if (known?.includes(name) !== false) return;
   throw new UsageError(
-    printableText(`${what} "${name}" does not exist here; available: ${known.join(', ') || 'none'}; ${wayOn}`),
+    printableText(
+      `${what} "${name}" does not exist here; available: ${known.join(', ') || 'none'}; ${wayOn}`,
+    ),
   );
 }

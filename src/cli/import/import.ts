@@ -24,14 +24,21 @@ import { asClient, throwAsUsage } from '../shared/export-routes.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { measureDisk, type Backup } from './backup.ts';
 import { attachDataDisks, planDataDisks } from './data-disks.ts';
-import { adaptInstanceToCluster, type AdaptInstanceFlags, type ExistingClusterObjects } from './adapt-instance-to-cluster.ts';
+import {
+  adaptInstanceToCluster,
+  type AdaptInstanceFlags,
+  type ExistingClusterObjects,
+} from './adapt-instance-to-cluster.ts';
 import { adaptImportedSnapshots, type AdaptedSnapshot } from './adapt-imported-snapshots.ts';
 import { openBackup } from './open-backup.ts';
 import { openExport } from './open-export.ts';
 import { readBackup, type FindDisk } from './read-backup.ts';
 import { openSpool } from './scratch-file.ts';
 import { upload, type LocalDisks } from './upload.ts';
-import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from '../instance/shared/build-member-and-pool-changes.ts';
+import {
+  buildMemberAndPoolChanges,
+  type MemberAndPoolFlags,
+} from '../instance/shared/build-member-and-pool-changes.ts';
 import { applyOverrides } from '../instance/shared/override-spec.ts';
 import { listIfAllowed } from '../instance/shared/require-existing.ts';
 import type { SizeFlags } from '../program/flags.ts';
@@ -146,7 +153,11 @@ async function planInstance(
     throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
   await requireFreeName(asClient(connection), name).catch(throwAsUsage);
-  const { spec: fitted, left, notes } = adaptInstanceToCluster(backup.instance, flags, await lookAround(connection));
+  const {
+    spec: fitted,
+    left,
+    notes,
+  } = adaptInstanceToCluster(backup.instance, flags, await lookAround(connection));
   // An address that was given with -d is not replaced.
   const spec = flags.device.length > 0 ? fitted : await freeAddresses(connection, fitted);
   const snapshots = announce(backup, file, left, notes);

@@ -56,7 +56,10 @@ export async function openContent({ file, signal, report }: Source): Promise<Con
     if (compression === undefined) return input;
     if (compression.name !== 'squashfs') return streamProgramOutput({ ...compression, input }, signal);
     // The tool needs to seek, so it opens the file itself.
-    const output = streamProgramOutput({ ...compression, words: [...compression.words, resolve(file)] }, signal);
+    const output = streamProgramOutput(
+      { ...compression, words: [...compression.words, resolve(file)] },
+      signal,
+    );
     return count(output, (bytes) => `${Math.floor(bytes / 1024 ** 2)} MiB`);
   };
   const chunks = read();

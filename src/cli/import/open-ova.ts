@@ -96,7 +96,9 @@ async function spoolFile(entry: Entry, { isGzipped }: DiskFile, spool: Spool): P
     let end = 0;
     for await (const { at, bytes } of entry.content) {
       if (at !== end)
-        throw new Error(`${printableEntryName(entry.name)} is stored as a sparse file, which an OVA cannot have`);
+        throw new Error(
+          `${printableEntryName(entry.name)} is stored as a sparse file, which an OVA cannot have`,
+        );
       end += bytes.length;
       for (const [, hash] of hashes) hash.update(bytes);
       yield bytes;

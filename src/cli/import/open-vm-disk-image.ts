@@ -1,7 +1,14 @@
 import { createReadStream } from 'node:fs';
 import type { DiskFormat } from '../../api/image/disk-format.ts';
 import { mebibyte } from '../../base/sizes.ts';
-import { diskFile, packMetadata, spooledDisk, type Backup, type Disk, type BackupReadContext } from './backup.ts';
+import {
+  diskFile,
+  packMetadata,
+  spooledDisk,
+  type Backup,
+  type Disk,
+  type BackupReadContext,
+} from './backup.ts';
 import { openContent, type Source } from './open-content.ts';
 import { spoolAll } from './scratch-file.ts';
 import { readSome, type ByteReader } from '../../base/tar/byte-reader.ts';

@@ -78,7 +78,10 @@ function keepServed(entry: Entry, leaveOut: ReportSkippedItem): Entry | undefine
   const kept = new Map([...records].filter(([key]) => !key.startsWith('SCHILY.xattr.trusted.')));
   if (kept.size < records.size) leaveOut('attributes trusted.*', `of /${printableEntryName(name)}`);
   return withAclsAsAttributes({ ...entry, records: kept }, findId, (rule) =>
-    leaveOut('ACL entries for names that this host does not know', `${printableEntryName(rule)} of /${printableEntryName(name)}`),
+    leaveOut(
+      'ACL entries for names that this host does not know',
+      `${printableEntryName(rule)} of /${printableEntryName(name)}`,
+    ),
   );
 }
 

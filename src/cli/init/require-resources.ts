@@ -40,13 +40,21 @@ export function requireResources(translated: readonly TranslatedPreseedObject[],
     }
 }
 
-function requireDisk(pool: TranslatedPreseedObject, { members }: StoragePoolSpec, { hasPath }: NewHost): void {
+function requireDisk(
+  pool: TranslatedPreseedObject,
+  { members }: StoragePoolSpec,
+  { hasPath }: NewHost,
+): void {
   const source = members?.[0]?.source;
   if (source?.startsWith('/dev/') === true && !hasPath(source))
     refuse(pool, 'spec.config', `this host has no disk ${source}`);
 }
 
-function requireParent(network: TranslatedPreseedObject, spec: Network['spec'], interfaces: readonly string[]): void {
+function requireParent(
+  network: TranslatedPreseedObject,
+  spec: Network['spec'],
+  interfaces: readonly string[],
+): void {
   // As in LXD, the parent of a profile's NIC is only needed when an instance starts.
   if (network.locate('')[0] !== 'networks') return;
   const parent = spec.members?.[0]?.parent ?? spec.parent;
@@ -65,7 +73,11 @@ function describeMissing(
 }
 
 /** Throws a `KeyError` at the preseed key behind `field`, unless `problem` is undefined. */
-function refuse({ object, locate }: TranslatedPreseedObject, field: string, problem: string | undefined): void {
+function refuse(
+  { object, locate }: TranslatedPreseedObject,
+  field: string,
+  problem: string | undefined,
+): void {
   if (problem !== undefined)
     throw new KeyError(locate(field), `${object.kind} "${object.metadata.name}": ${problem}`);
 }

@@ -125,7 +125,10 @@ export function translatePreseed(
     ...translateSection(volumeSection, preseed.storageVolumes ?? [], site),
     ...translateSection(profileSection, preseed.profiles, site),
   ];
-  const known = [defaultNamespace, ...preseed.projects.map(({ name }) => sanitizeName('project', name, note))];
+  const known = [
+    defaultNamespace,
+    ...preseed.projects.map(({ name }) => sanitizeName('project', name, note)),
+  ];
   const homeless = inProjects.find(({ object }) => !known.includes(object.metadata.namespace ?? ''));
   if (homeless !== undefined)
     throw new KeyError(
@@ -171,7 +174,10 @@ function translateSection<Spec extends object>(
   });
 }
 
-function translateCluster(config: LxdConfigMap, site: TranslationContext): readonly TranslatedPreseedObject[] {
+function translateCluster(
+  config: LxdConfigMap,
+  site: TranslationContext,
+): readonly TranslatedPreseedObject[] {
   const { proxy, secret } =
     withKeyErrorPath(['config'], () => translateProxyKeys(new Map(Object.entries(config)))) ?? {};
   const body = {
@@ -190,7 +196,10 @@ function translateCluster(config: LxdConfigMap, site: TranslationContext): reado
   }));
 }
 
-function toNamespace({ object: { spec = {}, ...namespace }, locate }: TranslatedPreseedObject): readonly TranslatedPreseedObject[] {
+function toNamespace({
+  object: { spec = {}, ...namespace },
+  locate,
+}: TranslatedPreseedObject): readonly TranslatedPreseedObject[] {
   const annotations = spec as Record<string, string>; // projectForm returns a Namespace's annotations as its spec
   if (namespace.metadata.name === defaultNamespace && Object.keys(annotations).length === 0) return [];
   return [{ object: { ...namespace, metadata: { ...namespace.metadata, annotations } }, locate }];
@@ -224,7 +233,9 @@ function extractNetworks(
   return [...found.values()];
 }
 
-function listSpecs(translated: readonly TranslatedPreseedObject[]): readonly (readonly [string, Network['spec']])[] {
+function listSpecs(
+  translated: readonly TranslatedPreseedObject[],
+): readonly (readonly [string, Network['spec']])[] {
   return translated.map(({ object }) => [object.metadata.name, object.spec as Network['spec']]); // only called for networks
 }
 

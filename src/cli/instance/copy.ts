@@ -5,7 +5,10 @@ import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
 import { rollBackFailedRename } from '../../operations/roll-back-failed-rename.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
-import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from './shared/build-member-and-pool-changes.ts';
+import {
+  buildMemberAndPoolChanges,
+  type MemberAndPoolFlags,
+} from './shared/build-member-and-pool-changes.ts';
 import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
 import { getInstance } from './shared/instance-access.ts';

@@ -16,8 +16,18 @@ import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { readMount } from './shared/docker-words.ts';
-import { buildLaunchSpec, namedProfiles, withStdinOptions, type LaunchOptions } from './shared/launch-spec.ts';
-import { listIfAllowed, requireExisting, requireNamespace, type NamesOfKind } from './shared/require-existing.ts';
+import {
+  buildLaunchSpec,
+  namedProfiles,
+  withStdinOptions,
+  type LaunchOptions,
+} from './shared/launch-spec.ts';
+import {
+  listIfAllowed,
+  requireExisting,
+  requireNamespace,
+  type NamesOfKind,
+} from './shared/require-existing.ts';
 import { requireRootPool } from './shared/require-root-pool.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';

@@ -4,7 +4,10 @@ import { buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
 import { readMoveBlocker, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
-import { buildMemberAndPoolChanges, type MemberAndPoolFlags } from './shared/build-member-and-pool-changes.ts';
+import {
+  buildMemberAndPoolChanges,
+  type MemberAndPoolFlags,
+} from './shared/build-member-and-pool-changes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
@@ -140,7 +143,10 @@ async function waitForHandOver(
   { metadata: { name, uid } }: Instance,
   target: string,
 ): Promise<string> {
-  using _ = noteWorkContinuesOnInterrupt(`the move of ${name}`, `muster move ${name} --cancel -n ${connection.namespace}`);
+  using _ = noteWorkContinuesOnInterrupt(
+    `the move of ${name}`,
+    `muster move ${name} --cancel -n ${connection.namespace}`,
+  );
   using line = openProgressLine();
   return await watchUntil(connection, instances, { namespace: connection.namespace, name }, (instance) => {
     if (instance === undefined || instance.metadata.uid !== uid)

@@ -92,7 +92,9 @@ export async function deleteInstances(
   { force, wait, purge }: StateFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  for (const { instance, snapshot } of words.map(parseSnapshotArgument).filter((word) => word !== undefined)) {
+  for (const { instance, snapshot } of words
+    .map(parseSnapshotArgument)
+    .filter((word) => word !== undefined)) {
     await deleteSnapshot(connection, await getInstance(connection, instance), snapshot);
   }
   const names = words.filter((word) => parseSnapshotArgument(word) === undefined);

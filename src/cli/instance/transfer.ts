@@ -50,7 +50,8 @@ export async function transferInstance(
     throw new UsageError(
       'a snapshot cannot be copied to another cluster directly; copy it to an instance first',
     );
-  if (mode === 'Move' && to !== undefined) warnIfManagedByGit(await getInstance(connection, original), 'gone');
+  if (mode === 'Move' && to !== undefined)
+    warnIfManagedByGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
   return runTransfer(
     connection,
@@ -83,7 +84,8 @@ export async function transferToNamespace(
   flags: TransferFlags & { readonly targetProject: string },
 ): Promise<void> {
   const { targetProject: targetNamespace, storage: pool, target: member } = flags;
-  if (hasLinkPrefix(source, name)) throw new UsageError('--target-project cannot be used with a linked cluster');
+  if (hasLinkPrefix(source, name))
+    throw new UsageError('--target-project cannot be used with a linked cluster');
   if (source.includes('/'))
     throw new UsageError(
       'a snapshot cannot be copied to another namespace directly; copy it to an instance first',

@@ -62,7 +62,8 @@ export async function getNetwork({ clusterApi, signal }: ClusterConnection, name
   const found = await clusterApi.get(networks, { name }, signal);
   if (found !== undefined) return found;
   const names = (await clusterApi.list(networks, {}, signal)).items.map(({ metadata }) => metadata.name);
-  const known = names.length === 0 ? 'create one with "muster network create"' : suggestValidValues(name, names);
+  const known =
+    names.length === 0 ? 'create one with "muster network create"' : suggestValidValues(name, names);
   throw new UsageError(`network "${name}" does not exist; ${known}`);
 }
 

@@ -71,7 +71,10 @@ export function printProfileKey({ spec }: InstanceOrProfile, key: string): void 
   printValue(readConfigKey(spec, key));
 }
 
-export async function setProfileKeys({ change }: InstanceOrProfile, settings: readonly string[]): Promise<void> {
+export async function setProfileKeys(
+  { change }: InstanceOrProfile,
+  settings: readonly string[],
+): Promise<void> {
   await change(configPatchFor(readKeyValues(settings), profileRules));
 }
 

@@ -44,7 +44,10 @@ export function addAdoptCommands(program: Command): void {
   add('confirmAdoption [instances...]', 'make the adoption permanent; it cannot be undone afterwards')
     .option('--all', 'all adopted instances on this host')
     .action(lazyClusterAction(async () => (await load()).confirmAdoption, maxTimeoutMs));
-  add('network <bridge>', "runAdoption over a bridge's subnet once no original runs on it; its instances restart")
+  add(
+    'network <bridge>',
+    "runAdoption over a bridge's subnet once no original runs on it; its instances restart",
+  )
     .option('--undoAdoption', 'return the subnet to the original bridge')
     .option('--accept-losses', lossesText)
     .option('--grant-host-access', 'grant the bridge its raw.dnsmasq')

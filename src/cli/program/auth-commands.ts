@@ -13,7 +13,9 @@ export function addAuthCommands(program: Command): void {
     .option('--description <text>', 'a description')
     .option('--renew', 'issue another certificate for an existing login; the others stay valid')
     .action(lazyAction(async () => (await load()).addIdentity));
-  addListCommand(auth, 'list the logins').action(lazyClusterAction(async () => (await load()).listIdentities));
+  addListCommand(auth, 'list the logins').action(
+    lazyClusterAction(async () => (await load()).listIdentities),
+  );
   addGrantCommands(auth);
   addGroupCommands(auth);
   addQuestions(auth);

@@ -59,7 +59,9 @@ export function addBackupCommands(program: Command): void {
     .option('--keep-volumes', 'attach the volumes that still exist, instead of restoring copies of them')
     .addHelpText('after', fromPoint)
     .option('--isolated', 'start it without network access and host devices, to test the backup')
-    .action(lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, maxTimeoutMs));
+    .action(
+      lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, maxTimeoutMs),
+    );
   addBackupFileCommands(backup, addChoice);
   backup
     .command('store <file>', { isDefault: true })

@@ -38,9 +38,9 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
           .conflicts('raw'),
       )
       .option('-n, --namespace <namespace>', 'the namespace; default: the only one that has this name');
-  addDisk(addListCommand(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>')).action(
-    lazyAction(async () => (await load()).listFiles),
-  );
+  addDisk(
+    addListCommand(file, 'list a directory in a backup, such as web/etc', 'list <place> <directory>'),
+  ).action(lazyAction(async () => (await load()).listFiles));
   addDisk(file.command('pull <place> <source> <destination>'))
     .description('copy a file, such as web/etc/hosts, out of a backup; "-" is standard output')
     .option('-r, --recursive', 'copy a directory into the destination directory')

@@ -125,7 +125,9 @@ function addExplainCommands(program: Command): void {
       'after',
       '\nExit code: 0 all instances survive, 3 some stay down, 4 a spec.mustSurvive is not met, 5 the quorum is lost.',
     )
-    .action(lazyClusterAction(async () => (await import('../explain-member-failure.ts')).explainMemberFailure));
+    .action(
+      lazyClusterAction(async () => (await import('../explain-member-failure.ts')).explainMemberFailure),
+    );
 }
 
 function addDoctorCommand(program: Command): void {

@@ -1,5 +1,12 @@
 import type { Command } from 'commander';
-import { addListCommand, lazyAction, lazyClusterAction, formatOption, maxTimeoutMs, outputOption } from './flags.ts';
+import {
+  addListCommand,
+  lazyAction,
+  lazyClusterAction,
+  formatOption,
+  maxTimeoutMs,
+  outputOption,
+} from './flags.ts';
 import { acceptStdinDocument } from './input-hooks.ts';
 import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';

@@ -1,7 +1,13 @@
 import type { Command } from 'commander';
 import { instanceKeys } from '../../lxd/key-tables.ts';
 import { addDeviceCommands } from './device-commands.ts';
-import { addNamespacedCommand, lazyAction, lazyClusterAction, maxTimeoutMs, namespaceOption } from './flags.ts';
+import {
+  addNamespacedCommand,
+  lazyAction,
+  lazyClusterAction,
+  maxTimeoutMs,
+  namespaceOption,
+} from './flags.ts';
 
 const keys = [...Object.keys(instanceKeys), 'environment.*', 'user.*'];
 const help = `
@@ -35,15 +41,20 @@ export function addConfigCommands(program: Command): void {
   )
     .addHelpText('after', help)
     .action(lazyAction(async () => (await load()).changeConfig));
-  addNamespacedCommand(config, 'unset <instance> [key]', 'unset a setting, so that the profiles apply again').action(
-    lazyAction(async () => (await load()).unsetConfig),
-  );
+  addNamespacedCommand(
+    config,
+    'unset <instance> [key]',
+    'unset a setting, so that the profiles apply again',
+  ).action(lazyAction(async () => (await load()).unsetConfig));
   addNamespacedCommand(
     config,
     'edit [instance]',
     'edit an instance, or the cluster, in an editor or from standard input',
   ).action(
-    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, maxTimeoutMs),
+    lazyClusterAction(
+      async () => (await import('../shared/forms/edit-settings.ts')).editInstance,
+      maxTimeoutMs,
+    ),
   );
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');

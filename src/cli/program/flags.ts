@@ -63,7 +63,10 @@ export function lazyInstanceOrProfileAction(
   find: () => Promise<(owner: InstanceOrProfile, ...given: never[]) => Promise<void> | void>,
 ) {
   return lazyClusterAction(async () => {
-    const [act, { openInstanceOrProfile }] = await Promise.all([find(), import('../instance/shared/configured.ts')]);
+    const [act, { openInstanceOrProfile }] = await Promise.all([
+      find(),
+      import('../instance/shared/configured.ts'),
+    ]);
     return async (connection, name: string, ...given: never[]) => {
       await act(await openInstanceOrProfile(connection, kind, name), ...given);
     };

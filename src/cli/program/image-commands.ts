@@ -97,7 +97,9 @@ function addAliasCommands(image: Command): void {
 function addRemoteCommands(program: Command): void {
   const loadRemotes = () => import('../remote.ts');
   const remote = program.command('remote').description('manage image servers');
-  addListCommand(remote, 'list them').action(lazyClusterAction(async () => (await loadRemotes()).listRemotes));
+  addListCommand(remote, 'list them').action(
+    lazyClusterAction(async () => (await loadRemotes()).listRemotes),
+  );
   remote
     .command('add <name> <url>')
     .description('add a simplestreams server or a registry, for all namespaces')

@@ -58,7 +58,10 @@ export function addLinkCommands(cluster: Command): void {
     .command('edit <link>')
     .description("edit a link's groups, addresses and description, in an editor or from standard input")
     .action(
-      lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editLink, maxTimeoutMs),
+      lazyClusterAction(
+        async () => (await import('../shared/forms/edit-settings.ts')).editLink,
+        maxTimeoutMs,
+      ),
     );
   link
     .command('get <link> <key>')
@@ -109,6 +112,9 @@ function addCreateCommand(link: Command): void {
     )
     .option('-q, --quiet', 'print only the token')
     .action(
-      lazyClusterAction(async () => (await import('../cluster/link/create-link.ts')).createLink, maxTimeoutMs),
+      lazyClusterAction(
+        async () => (await import('../cluster/link/create-link.ts')).createLink,
+        maxTimeoutMs,
+      ),
     );
 }

@@ -31,7 +31,9 @@ export function addMaintenanceCommands(cluster: Command): void {
     )
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
-    .action(lazyClusterAction(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, maxTimeoutMs));
+    .action(
+      lazyClusterAction(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, maxTimeoutMs),
+    );
   cluster
     .command('shutdown')
     .description('stop all instances in order, and then Ceph, so that all hosts can be powered off')

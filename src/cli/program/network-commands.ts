@@ -17,7 +17,9 @@ export function addNetworkCommands(program: Command): void {
     .command('network')
     .description('manage networks and network policies')
     .addHelpText('after', examples);
-  addListCommand(network, 'list the networks').action(lazyClusterAction(async () => (await load()).listNetworks));
+  addListCommand(network, 'list the networks').action(
+    lazyClusterAction(async () => (await load()).listNetworks),
+  );
   network
     .command('show <network>')
     .description('print a network as YAML')
@@ -60,9 +62,11 @@ export function addNetworkCommands(program: Command): void {
     'attach <network> <instance> [device]',
     'add a NIC to an instance, even while it runs',
   ).action(lazyClusterAction(async () => (await load()).attachNetwork));
-  addNamespacedCommand(network, 'detach <network> <instance> [device]', 'remove a NIC from an instance').action(
-    lazyClusterAction(async () => (await load()).detachNetwork),
-  );
+  addNamespacedCommand(
+    network,
+    'detach <network> <instance> [device]',
+    'remove a NIC from an instance',
+  ).action(lazyClusterAction(async () => (await load()).detachNetwork));
   network
     .command('delete <network>')
     .description('delete an unused network')

@@ -72,7 +72,11 @@ function addAclCommands(acl: Command): void {
     .option('--egress <action>', 'action for egress that matches no rule; default reject, if there are rules')
     .action(lazyClusterAction(async () => (await load()).createAcl));
   const rule = acl.command('rule').description('change the rules of an ACL; the first match wins');
-  addNamespacedCommand(rule, 'add <acl> <direction> <settings...>', 'add a rule for ingress or egress: KEY=VALUE')
+  addNamespacedCommand(
+    rule,
+    'add <acl> <direction> <settings...>',
+    'add a rule for ingress or egress: KEY=VALUE',
+  )
     .option('--position <number>', 'position, counted from 1; default: last')
     .addHelpText('after', ruleHelp)
     .action(lazyClusterAction(async () => (await load()).addRule));

@@ -17,7 +17,8 @@ export function addProfileCommands(program: Command): void {
   const profile = program
     .command('profile')
     .description('manage profiles: settings and devices that instances share');
-  const add = (usage: string, description: string): Command => addNamespacedCommand(profile, usage, description);
+  const add = (usage: string, description: string): Command =>
+    addNamespacedCommand(profile, usage, description);
   add('list', 'list the profiles')
     .alias('ls')
     .addOption(outputOption())
@@ -40,7 +41,10 @@ export function addProfileCommands(program: Command): void {
     .alias('rm')
     .action(lazyClusterAction(async () => (await load()).deleteProfile));
   add('edit <profile>', 'edit a profile in an editor, or from standard input').action(
-    lazyClusterAction(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, maxTimeoutMs),
+    lazyClusterAction(
+      async () => (await import('../shared/forms/edit-settings.ts')).editProfile,
+      maxTimeoutMs,
+    ),
   );
   add('get <profile> <key>', 'print a setting').action(
     lazyInstanceOrProfileAction('profile', async () => (await load()).printProfileKey),

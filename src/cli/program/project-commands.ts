@@ -8,7 +8,9 @@ import { acceptStdinDocument } from './input-hooks.ts';
 export function addProjectCommands(program: Command): void {
   const load = () => import('../project.ts');
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
-  addListCommand(project, 'list the namespaces').action(lazyClusterAction(async () => (await load()).listProjects));
+  addListCommand(project, 'list the namespaces').action(
+    lazyClusterAction(async () => (await load()).listProjects),
+  );
   acceptStdinDocument(
     'Namespace',
     project.command('create <name>'),

@@ -13,7 +13,8 @@ import { acceptStdinDocument } from './input-hooks.ts';
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replicator/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
-  const add = (usage: string, description: string): Command => addNamespacedCommand(replicator, usage, description);
+  const add = (usage: string, description: string): Command =>
+    addNamespacedCommand(replicator, usage, description);
   acceptStdinDocument(
     'Replicator',
     add(

@@ -202,7 +202,9 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--dry-run', 'print the volume as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await import('../import/import.ts')).importAnyVolume, maxTimeoutMs));
+    .action(
+      lazyClusterAction(async () => (await import('../import/import.ts')).importAnyVolume, maxTimeoutMs),
+    );
 }
 
 function whoseOption(): Option {

@@ -1,11 +1,20 @@
 import type { Command } from 'commander';
-import { addListCommand, addNamespacedCommand, lazyClusterAction, maxTimeoutMs, namespaceOption } from './flags.ts';
+import {
+  addListCommand,
+  addNamespacedCommand,
+  lazyClusterAction,
+  maxTimeoutMs,
+  namespaceOption,
+} from './flags.ts';
 
 /** `muster trash …`: erased disks that can still be restored. */
 export function addTrashCommands(program: Command): void {
   const trash = program.command('trash').description('list, restore and purge erased disks');
   const load = () => import('../trash.ts');
-  addListCommand(trash, 'list the erased disks, newest first; those of deleted namespaces are in muster-system')
+  addListCommand(
+    trash,
+    'list the erased disks, newest first; those of deleted namespaces are in muster-system',
+  )
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).listTrash));
   addNamespacedCommand(trash, 'restore [item]', 'restore an item, or the newest one of an instance or volume')

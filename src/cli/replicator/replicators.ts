@@ -165,7 +165,10 @@ export async function runReplicator(
   const request = new Date(systemClock.now()).toISOString();
   const asked = await change(connection, name, { run: { request, restore } });
   if (wait === false) return;
-  using _ = noteWorkContinuesOnInterrupt('the run', `muster replicator delete ${name} -n ${connection.namespace}`);
+  using _ = noteWorkContinuesOnInterrupt(
+    'the run',
+    `muster replicator delete ${name} -n ${connection.namespace}`,
+  );
   const { status } = await waitUntil(
     connection,
     replicators,

@@ -40,7 +40,10 @@ export function formatObjects<T extends KubernetesObject>(
   switch (form) {
     case 'json':
     case 'yaml':
-      return formatJsonOrYaml({ apiVersion: 'v1', kind: 'List', items: objects.map(withoutManagedFields) }, form);
+      return formatJsonOrYaml(
+        { apiVersion: 'v1', kind: 'List', items: objects.map(withoutManagedFields) },
+        form,
+      );
     case 'name':
       return objects.map((object) => `${nameOf(object)}\n`).join('');
     case 'csv':

@@ -110,9 +110,15 @@ export const eventSchema: Schema = {
  * Returns the parts of a value that may be shown: numbers, booleans and known-harmless strings, and only in fields of the
  * schema.
  */
-export function keepAllowlistedValues(value: unknown, schema: Schema | undefined, tally: ExaminedStrings, field = ''): unknown {
+export function keepAllowlistedValues(
+  value: unknown,
+  schema: Schema | undefined,
+  tally: ExaminedStrings,
+  field = '',
+): unknown {
   if (schema === undefined) return withhold(value, tally);
-  if (Array.isArray(value)) return value.map((item) => keepAllowlistedValues(item, schema.items, tally, field));
+  if (Array.isArray(value))
+    return value.map((item) => keepAllowlistedValues(item, schema.items, tally, field));
   if (isJsonObject(value)) return keepFields(value, schema, tally);
   if (typeof value !== 'string' || sentenceFields.has(field)) return value;
   if (schema.enum === undefined && schema.format !== 'date-time' && !plainFields.has(field))

@@ -12,7 +12,13 @@ import type { Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { eventSchema, keepAllowlistedValues, metadataSchema, type Schema, type ExaminedStrings } from './keep-allowlisted-values.ts';
+import {
+  eventSchema,
+  keepAllowlistedValues,
+  metadataSchema,
+  type Schema,
+  type ExaminedStrings,
+} from './keep-allowlisted-values.ts';
 
 /** The content of a bundle, before it is scrubbed. */
 export interface RawBundleContent extends ExaminedStrings {

@@ -121,7 +121,10 @@ export class Forwarder {
     if (!this.#login.isOf(request)) throw apiError('Unauthorized', 'Unauthorized');
     if (path === webPaths.codes)
       throw apiError('Forbidden', 'a link would outlive this command: create one with "muster ui --link"');
-    return proxyBrowserRequest({ ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) }, ways);
+    return proxyBrowserRequest(
+      { ...asked, signal: AbortSignal.any([asked.signal, this.#login.signal]) },
+      ways,
+    );
   }
 
   async #serveSession({ request, response }: BrowserRequest): Promise<SessionState> {

@@ -3,7 +3,13 @@ import { getSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { SizeFlags } from '../program/flags.ts';
 import { hasLinkPrefix, transferVolume, type TransferFlags } from '../instance/transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { getVolume, buildUniquelyNamedVolume, requireVolumeDisk, requirePoolAndMember, type TargetFlags } from './volume-access.ts';
+import {
+  getVolume,
+  buildUniquelyNamedVolume,
+  requireVolumeDisk,
+  requirePoolAndMember,
+  type TargetFlags,
+} from './volume-access.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { runOperation } from '../shared/run-operation.ts';
 

@@ -120,7 +120,10 @@ export async function createVolume(
   const patch = patchConfig(volumeRules, readKeyValues(words));
   const given = await readInput(connection, storageVolumes, { input, form: volumeForm, stored: { pool } });
   await requirePoolAndMember(connection, pool, target);
-  const wanted = patchSpec(given.spec, { ...patch, ...omitUndefined({ pool, contentType: type, member: target }) });
+  const wanted = patchSpec(given.spec, {
+    ...patch,
+    ...omitUndefined({ pool, contentType: type, member: target }),
+  });
   const spec = { ...(wanted.contentType === 'block' && { size: '10GiB' }), ...wanted };
   const created = await given.write(() => makeVolume(connection, name, spec, given.metadata));
   if (target !== undefined) await waitForVolume(connection, created);

@@ -2,7 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { fenceDevices as resource } from '../../api/generated/resources.ts';
 import { keyOf } from '../../api/resource.ts';
-import { testFenceDeviceStep, listActiveLinkMembers, type TestFenceDeviceDeps } from '../../reconcilers/healing/fence-device.ts';
+import {
+  testFenceDeviceStep,
+  listActiveLinkMembers,
+  type TestFenceDeviceDeps,
+} from '../../reconcilers/healing/fence-device.ts';
 import { periodicKeys } from '../../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from '../controller.ts';
 import { memberSilenceThresholdMs } from '../views/database-view.ts';
@@ -38,9 +42,15 @@ export function createFenceDeviceController(
       statusSteps: [testFenceDeviceStep],
       depsFor: () => deps,
       alsoOn: [
-        enqueueOnMemberAvailability(informers, fenceDevices, tools.clock, ({ spec }, { key }) => spec.member === key),
+        enqueueOnMemberAvailability(
+          informers,
+          fenceDevices,
+          tools.clock,
+          ({ spec }, { key }) => spec.member === key,
+        ),
         enqueueOnChange(links, fenceDevices, tools.clock, {
-          when: ({ before, after }) => listActiveLinkMembers(before).join() !== listActiveLinkMembers(after).join(),
+          when: ({ before, after }) =>
+            listActiveLinkMembers(before).join() !== listActiveLinkMembers(after).join(),
           concerns: ({ spec }, { key }) => spec.remote?.cluster === key,
         }),
         enqueueOnChange(fenceDevices, fenceDevices, tools.clock, {

@@ -13,9 +13,17 @@ import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { decideLease, evaluateTakeover, chooseFencingRequirement } from '../../reconcilers/healing/lease.ts';
-import { adviseFencing, evaluateMemberHealing, type MemberHealingStatus } from '../../reconcilers/healing/member-healing.ts';
+import {
+  adviseFencing,
+  evaluateMemberHealing,
+  type MemberHealingStatus,
+} from '../../reconcilers/healing/member-healing.ts';
 import { orderRoundRobin } from '../../reconcilers/healing/round-robin.ts';
-import { findHealingTarget, reassignForHealing, type HealingTarget } from '../../reconcilers/healing/rescue.ts';
+import {
+  findHealingTarget,
+  reassignForHealing,
+  type HealingTarget,
+} from '../../reconcilers/healing/rescue.ts';
 import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
 import { commitDraft } from '../commit-draft.ts';
@@ -221,7 +229,11 @@ export class Healer {
     }
   }
 
-  async #report(stored: Member, healing: MemberHealingStatus | undefined, signal: AbortSignal): Promise<void> {
+  async #report(
+    stored: Member,
+    healing: MemberHealingStatus | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clusterApi, events } = this.#deps;
     const before = stored.status?.healing;
     if (isDeepStrictEqual(before, healing)) return;

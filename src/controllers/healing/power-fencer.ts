@@ -30,7 +30,10 @@ const retryMs = 15_000;
 
 export function createPowerFencer(deps: PowerFencerDeps, signal: AbortSignal): PowerFencer {
   const { clock, devicesOf } = deps;
-  const tries = new Map<string, { readonly outage: string | undefined; cut: PowerFenceResult; dueMs: number }>();
+  const tries = new Map<
+    string,
+    { readonly outage: string | undefined; cut: PowerFenceResult; dueMs: number }
+  >();
   return {
     ensure(member) {
       const { name } = member.metadata;
@@ -53,7 +56,11 @@ export function createPowerFencer(deps: PowerFencerDeps, signal: AbortSignal): P
 }
 
 /** Powers the host off with the first device or group that works, in name order. */
-async function cutPower(deps: PowerFencerDeps, member: Member, signal: AbortSignal): Promise<PowerFenceResult> {
+async function cutPower(
+  deps: PowerFencerDeps,
+  member: Member,
+  signal: AbortSignal,
+): Promise<PowerFenceResult> {
   const { clusterApi, devicesOf, events } = deps;
   const problems: string[] = [];
   for (const group of groupFenceDevices(devicesOf(member.metadata.name))) {

@@ -75,7 +75,8 @@ export function gatherStandbyFacts(
   const pool = findRootDisk(references.devicesOf(instance))?.pool;
   const volumes = listVolumesCopiedOnMove(instance, { informers, references });
   const { next } = instance.status?.standby ?? {};
-  const names = next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameStandbySync(next), disk));
+  const names =
+    next && listCopiedDisks(instance, next).map((disk) => nameCapture(nameStandbySync(next), disk));
   return {
     capture:
       names &&

@@ -44,7 +44,11 @@ export async function runFailover(
     ? stored
     : await beginFencing(tools, stored, { conditionText, takeover }, signal);
   if (link === undefined || !isFencing(link)) return;
-  const message = await tryOnEach(takeover, (group) => powerOffFenceDeviceGroup(tools, group, signal), signal);
+  const message = await tryOnEach(
+    takeover,
+    (group) => powerOffFenceDeviceGroup(tools, group, signal),
+    signal,
+  );
   const current = await readUnchanged(tools, link, signal);
   if (current === undefined) return;
   if (message === undefined) await promote(tools, current, takeover, signal);
@@ -124,7 +128,10 @@ async function promote(
     await deletePartlyFetchedSnapshots(clusterApi, name, signal);
     // Clear the failover target from this namespace's earlier time as primary. That cluster is off now, and would block
     // every start.
-    const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [failoverTargetAnnotation]: null } };
+    const marks = {
+      labels: { [replicaModeLabel]: 'leader' },
+      annotations: { [failoverTargetAnnotation]: null },
+    };
     await clusterApi.mergePatch(
       namespaces,
       { name },

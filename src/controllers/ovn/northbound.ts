@@ -1,6 +1,10 @@
 import { ovnDatabases } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { rowKeyExternalId, planTransaction, type ExistingManagedRow } from '../../reconcilers/ovn/plan-transaction.ts';
+import {
+  rowKeyExternalId,
+  planTransaction,
+  type ExistingManagedRow,
+} from '../../reconcilers/ovn/plan-transaction.ts';
 import { tables, type Row } from '../../reconcilers/ovn/rows.ts';
 import { TransactionError, type OvsdbConnection } from './ovsdb-connection.ts';
 
@@ -47,7 +51,13 @@ async function readRows(
     (results[index]?.rows ?? []).map((columns) => {
       const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // a row with Muster's mark has a map here
       const [, uuid] = columns['_uuid'] as ['uuid', string]; // RFC 7047's format for a UUID
-      return { table, uuid, columns, key: marks.get(rowKeyExternalId) ?? '', owner: marks.get(ownerMark) ?? '' };
+      return {
+        table,
+        uuid,
+        columns,
+        key: marks.get(rowKeyExternalId) ?? '',
+        owner: marks.get(ownerMark) ?? '',
+      };
     }),
   );
   return Map.groupBy(rows, ({ owner }) => owner);

@@ -60,7 +60,11 @@ export function createOvnController(
       status?.ipv4Address,
       status?.ipv6Address,
     ]),
-    on(informers.members, both, (member) => [member.spec.roles, member.status?.ovn, findUnschedulableReason(member)]),
+    on(informers.members, both, (member) => [
+      member.spec.roles,
+      member.status?.ovn,
+      findUnschedulableReason(member),
+    ]),
     on(informers.networkPorts, ['networks'], ({ metadata, spec, status }) => [metadata.labels, spec, status]),
     on(informers.acls, ['networks'], ({ spec }) => spec),
     on(informers.addressSets, ['networks'], ({ spec }) => spec),

@@ -72,7 +72,9 @@ export async function reconcileNetworks(
   if (cluster.spec?.ovn === undefined) await sweepChassis(term, cluster, signal);
   // The old rows of a network whose transaction was refused are still in force.
   const written = draining.filter(({ spec }) =>
-    networks.some(({ metadata }) => metadata.name === spec.network && !failures.has(ovnRowNamePrefix(metadata))),
+    networks.some(
+      ({ metadata }) => metadata.name === spec.network && !failures.has(ovnRowNamePrefix(metadata)),
+    ),
   );
   if (written.length === 0) return { recheckMs: resyncMs };
   await withLeader(term, cluster, 'southbound', signal, (connection) =>
@@ -120,7 +122,11 @@ async function report(
   await commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 
-async function sweepChassis(term: OvnControllerContext, cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function sweepChassis(
+  term: OvnControllerContext,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
   const names = term.informers.members
     .list()
     .flatMap(({ status }) => status?.ovn?.chassis ?? [])

@@ -10,7 +10,12 @@ import {
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
 import { deriveInstanceCopySpec, deriveVolumeCopySpec } from '../../reconcilers/transfer/derive-copy-spec.ts';
-import { isReportedStopped, isInstance, describeDisk, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import {
+  isReportedStopped,
+  isInstance,
+  describeDisk,
+  type InstanceOrVolume,
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot, readPassCapture } from './snapshot-source-disks.ts';
 import {
   listDiskCopyPairs,
@@ -33,7 +38,8 @@ export const restoreCopiesPhase: Phase = async (context) => {
   const { spec, status, target } = context;
   await requireSameStandby(context);
   const originals = new Map<DiskCopyPair, InstanceOrVolume>();
-  for (const pair of listDiskCopyPairs(context)) originals.set(pair, await requireSourceObject(context, pair));
+  for (const pair of listDiskCopyPairs(context))
+    originals.set(pair, await requireSourceObject(context, pair));
   for (const original of originals.values())
     if (isInstance(original)) await copyDependencies(context, original);
   const pending: InstanceOrVolume[] = [];
@@ -47,13 +53,18 @@ export const restoreCopiesPhase: Phase = async (context) => {
     pending.push(copy);
   }
   const [first] = pending;
-  if (first !== undefined) return buildWaitForReady(`${describeDisk(first)} to take its new disk`, target, first);
+  if (first !== undefined)
+    return buildWaitForReady(`${describeDisk(first)} to take its new disk`, target, first);
   if (spec.mode !== 'Move')
     Object.assign(status, { copiedAt: status.passAt, capture: await readPassCapture(context) });
   return 'Snapshots';
 };
 
-function requireUnused({ spec, run, target }: TransferContext, copy: InstanceOrVolume, snapshot: string): void {
+function requireUnused(
+  { spec, run, target }: TransferContext,
+  copy: InstanceOrVolume,
+  snapshot: string,
+): void {
   if (copy.spec.hold === run || spec.mode === 'Replicate' || copy.spec.restore?.snapshot === snapshot) return;
   if (spec.mode !== 'Refresh' || (isInstance(copy) && !isReportedStopped(copy)))
     throw new TransferRefused(`${describeDisk(copy)} came into use ${target.where} during the transfer`);
@@ -100,6 +111,10 @@ async function describeCopy(
   return {
     ...existing,
     metadata,
-    spec: { ...dropConflictingAddresses(context, carried), ...desired, ...(isTwin ? { running: false } : {}) },
+    spec: {
+      ...dropConflictingAddresses(context, carried),
+      ...desired,
+      ...(isTwin ? { running: false } : {}),
+    },
   };
 }

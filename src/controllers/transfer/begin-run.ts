@@ -11,7 +11,11 @@ import {
 } from '../../api/link/replica.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { hasConsistentFullCopy, mapVolumesToWriters } from '../../reconcilers/replicator/volume-writers.ts';
-import { isDiskCreated, mapVolumesToInstances, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import {
+  isDiskCreated,
+  mapVolumesToInstances,
+  type InstanceOrVolume,
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused } from './transfer-context.ts';
 import { TransferEndpoint } from './side.ts';
 import type { TransferTools } from './transfer.ts';

@@ -160,7 +160,11 @@ async function fetchOne(
   return evaluateFetched(context, original, found);
 }
 
-function evaluateFetched(context: TransferContext, original: Snapshot, found: Snapshot): PhaseWait | undefined {
+function evaluateFetched(
+  context: TransferContext,
+  original: Snapshot,
+  found: Snapshot,
+): PhaseWait | undefined {
   const { spec, target } = context;
   const isMove = spec.mode === 'Move';
   const { name } = found.metadata;

@@ -1,9 +1,17 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { findDisruptionClaim } from '../../api/instance/claim.ts';
-import { findLiveTransferReport, type LiveTransferReport, type LiveTransferRequest } from '../../api/link/live-transfer.ts';
+import {
+  findLiveTransferReport,
+  type LiveTransferReport,
+  type LiveTransferRequest,
+} from '../../api/link/live-transfer.ts';
 import { deriveInstanceCopySpec, type Destination } from '../../reconcilers/transfer/derive-copy-spec.ts';
-import { isInstance, findSourceTransferBlocker, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
+import {
+  isInstance,
+  findSourceTransferBlocker,
+  describeDisk,
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { findLiveMoveBlocker, withHwaddrs } from '../../reconcilers/transfer/live.ts';
 import {
   listDiskCopyPairs,
@@ -48,7 +56,12 @@ async function proceed(
   // Copy the spec at the start, and again before the original is terminated, to include changes made in between.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
-    const live: LiveTransferRequest = copy.spec.live ?? { step: 'Receive', cluster: context.spec.from, name, uid };
+    const live: LiveTransferRequest = copy.spec.live ?? {
+      step: 'Receive',
+      cluster: context.spec.from,
+      name,
+      uid,
+    };
     const carried = await deriveCopySpec(context, original, { existing: copy });
     await context.target.changeDisk(copy, { ...copy, spec: { ...carried, live } });
   }
@@ -85,16 +98,25 @@ async function offer(context: TransferContext, original: Instance): Promise<void
   if (findLiveTransferReport(original, run) !== undefined)
     throw new TransferRefused(`the hold on ${describeDisk(original)} was removed ${source.where}`);
   const origin = await source.readOriginOf(original, spec);
-  const problem = findSourceTransferBlocker(spec, original, origin) ?? findLiveMoveBlocker(original, origin.getProfile);
+  const problem =
+    findSourceTransferBlocker(spec, original, origin) ?? findLiveMoveBlocker(original, origin.getProfile);
   if (problem !== undefined) throw new TransferRefused(problem);
   await desired(context, original, { step: 'Send', cluster: spec.to });
 }
 
-function desired({ run, source }: TransferContext, original: Instance, live: LiveTransferRequest): Promise<void> {
+function desired(
+  { run, source }: TransferContext,
+  original: Instance,
+  live: LiveTransferRequest,
+): Promise<void> {
   return source.changeDisk(original, { ...original, spec: { ...original.spec, hold: run, live } });
 }
 
-function readReport({ run }: TransferContext, machine: Instance, { where }: TransferEndpoint): LiveTransferReport | undefined {
+function readReport(
+  { run }: TransferContext,
+  machine: Instance,
+  { where }: TransferEndpoint,
+): LiveTransferReport | undefined {
   const report = findLiveTransferReport(machine, run);
   if (report?.state === 'Failed') throw new TransferRefused(`${where}: ${report.message ?? 'it has failed'}`);
   return report;

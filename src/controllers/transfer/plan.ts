@@ -38,7 +38,10 @@ export const plan: Phase = async (context) => {
 };
 
 /** Returns an instance that may still write to the disks. A volume does not record its users, so all instances are checked. */
-async function findBusy({ spec, source }: TransferContext, origin: SourceNamespaceObjects): Promise<Instance | undefined> {
+async function findBusy(
+  { spec, source }: TransferContext,
+  origin: SourceNamespaceObjects,
+): Promise<Instance | undefined> {
   const { instances } = spec.of.kind === 'Instance' ? origin : await source.readOrigin();
   return instances.find((one) => !isReportedStopped(one));
 }
@@ -46,7 +49,10 @@ async function findBusy({ spec, source }: TransferContext, origin: SourceNamespa
 /** A mounted volume would get its new disk only when the instance next stops, and lose everything written until then. */
 async function requireUnmounted(context: TransferContext): Promise<void> {
   const there = await context.target.readOrigin();
-  const users = mapVolumesToInstances({ ...there, instances: there.instances.filter((one) => !isReportedStopped(one)) });
+  const users = mapVolumesToInstances({
+    ...there,
+    instances: there.instances.filter((one) => !isReportedStopped(one)),
+  });
   for (const { copy } of listDiskCopyPairs(context)) {
     const [user] = (copy.kind === 'StorageVolume' && users.get(copy.name)) || [];
     refuse(
@@ -61,7 +67,8 @@ async function readOriginals({ spec, source }: TransferContext, origin: SourceNa
   const originals = [];
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
     const found = await source.getDisk(disk);
-    if (found === undefined) throw new TransferRefused(`there is no ${describeSnapshotSource(disk)} ${source.where}`);
+    if (found === undefined)
+      throw new TransferRefused(`there is no ${describeSnapshotSource(disk)} ${source.where}`);
     refuse(findSourceTransferBlocker(spec, found, origin));
     if (spec.live === true && isInstance(found)) refuse(findLiveMoveBlocker(found, origin.getProfile));
     originals.push({ ...disk, found });

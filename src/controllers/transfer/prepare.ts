@@ -18,7 +18,11 @@ import {
   type InstanceOrVolume,
   type SourceNamespaceObjects,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
-import { digestOf, nameTransferSnapshot, overwrittenLabel } from '../../reconcilers/transfer/name-snapshots.ts';
+import {
+  digestOf,
+  nameTransferSnapshot,
+  overwrittenLabel,
+} from '../../reconcilers/transfer/name-snapshots.ts';
 import { deriveCopySpec } from './move-live.ts';
 import {
   chooseWaitToReport,
@@ -33,7 +37,11 @@ import {
 } from './transfer-context.ts';
 import { requireReplicaModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
-import { dropConflictingAddresses, requireCreatableDisk, requireResolvedReferences } from './within-cluster.ts';
+import {
+  dropConflictingAddresses,
+  requireCreatableDisk,
+  requireResolvedReferences,
+} from './within-cluster.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 
@@ -54,11 +62,13 @@ export const prepare: Phase = async (context) => {
       isRunning = shouldRun(original);
     }
     const copy = await ensureCopy(context, pair, original, member);
-    if (isGrantAwaited(context.stored, copy, context.nowMs)) return buildWaitForReady('a grant', target, copy);
+    if (isGrantAwaited(context.stored, copy, context.nowMs))
+      return buildWaitForReady('a grant', target, copy);
     requireResolvedReferences(context, copy);
     requireCreatableDisk(context, copy);
     if (copy.spec.hold !== context.run) waits.push(await prepareExisting(context, pair, original, copy));
-    if (!isDiskCreated(copy)) waits.push(buildWaitForReady(`${describeDisk(copy)} to be created`, target, copy));
+    if (!isDiskCreated(copy))
+      waits.push(buildWaitForReady(`${describeDisk(copy)} to be created`, target, copy));
     // A new volume is created on the member of the existing instance.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
@@ -127,7 +137,10 @@ async function ensureCopy(
   const copy = isInstance(original)
     ? {
         metadata,
-        spec: { ...dropConflictingAddresses(context, await deriveCopySpec(context, original, destination)), ...begun },
+        spec: {
+          ...dropConflictingAddresses(context, await deriveCopySpec(context, original, destination)),
+          ...begun,
+        },
       }
     : { metadata, spec: { ...deriveVolumeCopySpec(original, destination), ...begun } };
   return target.create(resourceOf(original), copy);
@@ -158,7 +171,11 @@ async function prepareExisting(
 }
 
 /** Whether an existing copy may be overwritten without a safety snapshot. Only a copy of this same original may be. */
-function isExpendable({ spec, status }: TransferContext, { original }: DiskCopyPair, copy: InstanceOrVolume): boolean {
+function isExpendable(
+  { spec, status }: TransferContext,
+  { original }: DiskCopyPair,
+  copy: InstanceOrVolume,
+): boolean {
   const { annotations = {} } = copy.metadata;
   if (annotations[replicaOfAnnotation] !== original.uid) return false;
   return spec.mode === 'Refresh'
@@ -196,7 +213,8 @@ async function sizeInstance(
   existing: Instance,
 ): Promise<void> {
   const getProfile = await target.readProfiles();
-  const [, wanted] = findRootDiskDevice(deriveInstanceCopySpec(original, { existing }, getProfile), getProfile) ?? [];
+  const [, wanted] =
+    findRootDiskDevice(deriveInstanceCopySpec(original, { existing }, getProfile), getProfile) ?? [];
   const [name, root] = findRootDiskDevice(existing.spec, getProfile) ?? [];
   const size = wanted?.disk?.size;
   if (name === undefined || root === undefined || root.disk?.size === size) return;

@@ -9,7 +9,12 @@ import { readReplicaState, type ReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { isInstance, mapVolumesToInstances, type InstanceOrVolume, type SourceNamespaceObjects } from '../../reconcilers/transfer/evaluate-plan.ts';
+import {
+  isInstance,
+  mapVolumesToInstances,
+  type InstanceOrVolume,
+  type SourceNamespaceObjects,
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import {
   findInstanceSpecSizeProblem,
   findTotalSpecSizeProblem,
@@ -60,7 +65,8 @@ export class TransferEndpoint {
 
   async getDisk({ kind, name }: SnapshotOf): Promise<InstanceOrVolume | undefined> {
     const found = await this.get<InstanceOrVolume>(snapshotSources[kind], name);
-    if (found !== undefined && kind === 'Instance') this.#refuse(findInstanceSpecSizeProblem(found as Instance)); // the requested kind
+    if (found !== undefined && kind === 'Instance')
+      this.#refuse(findInstanceSpecSizeProblem(found as Instance)); // the requested kind
     // Use the requested kind and name, whatever the response claims.
     return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
@@ -91,10 +97,14 @@ export class TransferEndpoint {
    * Reads the profiles and instances that affect the transfer of one disk. Every transfer of a replicator calls this, so all
    * instances are listed only if a volume is moved.
    */
-  async readOriginOf(disk: InstanceOrVolume | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<SourceNamespaceObjects> {
+  async readOriginOf(
+    disk: InstanceOrVolume | undefined,
+    { mode }: Pick<TransferSpec, 'mode'>,
+  ): Promise<SourceNamespaceObjects> {
     const own = disk !== undefined && isInstance(disk) ? [disk] : [];
     const alone = { instances: own, getProfile: await this.readProfiles() };
-    if (mode !== 'Move' || disk === undefined || (own.length > 0 && mapVolumesToInstances(alone).size === 0)) return alone;
+    if (mode !== 'Move' || disk === undefined || (own.length > 0 && mapVolumesToInstances(alone).size === 0))
+      return alone;
     const others = (await this.list(instances)).filter(
       ({ metadata }) => metadata.name !== own[0]?.metadata.name,
     );

@@ -48,13 +48,19 @@ export function listDiskCopyPairs({ spec, status }: TransferContext): readonly D
   }));
 }
 
-export async function requireSourceObject({ source }: TransferContext, { original }: DiskCopyPair): Promise<InstanceOrVolume> {
+export async function requireSourceObject(
+  { source }: TransferContext,
+  { original }: DiskCopyPair,
+): Promise<InstanceOrVolume> {
   const found = await source.getDisk(original);
   if (found?.metadata.uid === original.uid && found.metadata.deletionTimestamp === undefined) return found;
   throw new TransferRefused(`${describeSnapshotSource(original)} was deleted ${source.where}`);
 }
 
-export async function requireCopy({ target }: TransferContext, { copy }: DiskCopyPair): Promise<InstanceOrVolume> {
+export async function requireCopy(
+  { target }: TransferContext,
+  { copy }: DiskCopyPair,
+): Promise<InstanceOrVolume> {
   const found = await target.getDisk(copy);
   if (found !== undefined && found.metadata.deletionTimestamp === undefined) return found;
   throw new TransferRefused(`${describeSnapshotSource(copy)} was deleted ${target.where}`);

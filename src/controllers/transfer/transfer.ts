@@ -21,7 +21,12 @@ import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import { restoreCopiesPhase } from './apply.ts';
 import { fetchDisks, fetchSourceSnapshots } from './fetch-disks.ts';
-import { releaseCopiesPhase, requireSourcesOnHold, stopSourcesPhase, cleanUpTransfer } from './release-copies-phase.ts';
+import {
+  releaseCopiesPhase,
+  requireSourcesOnHold,
+  stopSourcesPhase,
+  cleanUpTransfer,
+} from './release-copies-phase.ts';
 import { moveLive } from './move-live.ts';
 import {
   TransferRefused,
@@ -186,7 +191,10 @@ function isLasting(error: unknown, { phase }: TransferStatus): boolean {
   );
 }
 
-function describe({ phase = 'Pending', failure }: TransferStatus, wait: PhaseWait | undefined): ConditionText {
+function describe(
+  { phase = 'Pending', failure }: TransferStatus,
+  wait: PhaseWait | undefined,
+): ConditionText {
   if (phase === 'Completed') return { status: 'True', reason: phase, message: '' };
   if (phase === 'Failed') return { status: 'False', reason: phase, message: failure ?? '', isStalled: true };
   const words = [failure, wait && `waiting for ${wait.waitsFor}`].filter((word) => word !== undefined);

@@ -2,7 +2,11 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { withoutAddresses } from '../../api/instance/without-one-shot-requests.ts';
-import { isDiskCreated, describeDisk, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import {
+  isDiskCreated,
+  describeDisk,
+  type InstanceOrVolume,
+} from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused, type TransferContext } from './transfer-context.ts';
 
 /** Within one cluster the copy exists beside its original, so it cannot have the same reserved addresses. */

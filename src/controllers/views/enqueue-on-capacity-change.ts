@@ -20,7 +20,10 @@ export function enqueueOnCapacityChange({ informers, listWaiting }: World, clock
     when: (change: InformerChange<T>) => boolean,
     waits = waitsForCapacity,
   ): KeyStream =>
-    debouncedKeys(source, when, () => sortPendingInstances(listWaiting().filter(waits)).map(keyOf), { quietMs, clock });
+    debouncedKeys(source, when, () => sortPendingInstances(listWaiting().filter(waits)).map(keyOf), {
+      quietMs,
+      clock,
+    });
   return mergeKeys(
     on(informers.members, isRelevantMemberChange),
     on(informers.clusters, hasSpecChanged),

@@ -80,7 +80,10 @@ export function createBootOrderLookups({ indexes, informers, references }: World
 }
 
 /** The members whose evacuation or restore a change of an instance advances. */
-export function listAffectedMaintenanceMembers({ before, after }: InformerChange<Instance>): readonly string[] {
+export function listAffectedMaintenanceMembers({
+  before,
+  after,
+}: InformerChange<Instance>): readonly string[] {
   return [before?.status, after?.status].flatMap((status) =>
     status?.evacuation === undefined ? [] : [status.evacuation.from, status.member ?? status.evacuation.from],
   );

@@ -8,13 +8,24 @@ import type { CompileExpression } from '../../api/placement/placement-program.ts
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { networksOf, poolsOf, volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
-import { findUnmetRequirement, type MemberRequirements, type GetPerMemberStatus } from '../../reconcilers/placement/fitness.ts';
+import {
+  findUnmetRequirement,
+  type MemberRequirements,
+  type GetPerMemberStatus,
+} from '../../reconcilers/placement/fitness.ts';
 import { placeInstance, type FindPlacement } from '../../reconcilers/placement/place.ts';
-import { compilePlacementExpressions, type PlacementExpressions } from '../../reconcilers/placement/program-rules.ts';
+import {
+  compilePlacementExpressions,
+  type PlacementExpressions,
+} from '../../reconcilers/placement/program-rules.ts';
 import { applyFilter, type FilteredHosts } from '../../reconcilers/placement/filter-hosts.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { PlacementAccounting } from './bookkeeping.ts';
-import { plannedVolumeReservations, listVolumesCopiedOnMove, listSameNamedVolumes } from './carried-volumes.ts';
+import {
+  plannedVolumeReservations,
+  listVolumesCopiedOnMove,
+  listSameNamedVolumes,
+} from './carried-volumes.ts';
 import type { References } from './references.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 
@@ -43,7 +54,9 @@ export function createPlacementFinder(sources: Sources, compile: CompileExpressi
   };
   const findFit = (need: MemberRequirements): FilteredHosts =>
     rememberFit(JSON.stringify(need), [ledger.hosts, storagePools.list(), networks.list()], () =>
-      applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) => findUnmetRequirement(member, need, partsOf)),
+      applyFilter({ hosts: ledger.hosts, verdicts: [] }, ({ member }) =>
+        findUnmetRequirement(member, need, partsOf),
+      ),
     );
 
   return (instance, desired) => {

@@ -114,7 +114,10 @@ export function enqueueWhenUnblocked<S extends KubernetesObject, T extends Kuber
   clock: Clock,
   { when, waits }: UnblockingChange<S, T>,
 ): KeyStream {
-  return debouncedKeys(source, when, () => targets.list().filter(waits).map(keyOf), { quietMs: debounceMs, clock });
+  return debouncedKeys(source, when, () => targets.list().filter(waits).map(keyOf), {
+    quietMs: debounceMs,
+    clock,
+  });
 }
 
 /** Whether the changed object is in the target's namespace. */

@@ -5,7 +5,12 @@ import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
-import { AllocationRegistry, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconcilers/network/claims.ts';
+import {
+  AllocationRegistry,
+  claimsOfNetwork,
+  claimsOfPort,
+  type Claim,
+} from '../../reconcilers/network/claims.ts';
 import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';

@@ -4,7 +4,11 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { clusterName, defaultNamespace } from '../../api/names.ts';
 import { nameResticFile } from '../../backup/backup-index.ts';
 import { canJail } from '../../backup/jail.ts';
-import { saveContent, type SavedContent, type SaveProgressOptions } from '../../backup/restic/save-content.ts';
+import {
+  saveContent,
+  type SavedContent,
+  type SaveProgressOptions,
+} from '../../backup/restic/save-content.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Host } from '../../hostagent/host.ts';
 import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
@@ -39,7 +43,10 @@ export async function backUpLocalSnapshot(
   if (tracked !== undefined) {
     const disk = { snapshot: tracked, metadata, pool: pool.name, volume: place.volume };
     const file = nameResticFile(subject, '.pieces');
-    const saved = await saveDiskIncrementally({ ...order, ...disk, file, workDirectory: host.places.restic }, transfer);
+    const saved = await saveDiskIncrementally(
+      { ...order, ...disk, file, workDirectory: host.places.restic },
+      transfer,
+    );
     if (saved !== undefined) return { ...saved, metadataBytes: metadata.length };
   }
   const source: VolumeSource = (call, until) => driver.send(pool, { volume: place.volume, call }, until);

@@ -6,7 +6,11 @@ import type { Chunks } from '../../backup/backup-store.ts';
 import type { DiskWarning } from '../../backup/backup-writer.ts';
 import { addHeaderToChecksum } from '../../backup/pieces/reassemble-disk-from-pieces.ts';
 import type { Repository } from '../../backup/restic/repository.ts';
-import { maxHeadBytes, type SaveContentRequest, type SaveProgressOptions } from '../../backup/restic/save-content.ts';
+import {
+  maxHeadBytes,
+  type SaveContentRequest,
+  type SaveProgressOptions,
+} from '../../backup/restic/save-content.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { splitLines } from '../../base/split-lines.ts';
@@ -14,7 +18,8 @@ import { piecesProgram } from '../../hostagent/storage/disk-program.ts';
 import { type ChangeTrackedSnapshot, nameBaseline } from '../../hostagent/storage/change-tracked-snapshot.ts';
 import { DiskBackupHistory, type LastBackup } from './disk-backup-history.ts';
 
-export interface IncrementalSaveRequest extends Pick<LastBackup, 'pool' | 'volume'>, Pick<SaveContentRequest, 'file' | 'label'> {
+export interface IncrementalSaveRequest
+  extends Pick<LastBackup, 'pool' | 'volume'>, Pick<SaveContentRequest, 'file' | 'label'> {
   readonly repository: Repository;
   readonly snapshot: ChangeTrackedSnapshot;
   /** Precedes the tarball. */
@@ -38,7 +43,10 @@ const missedMessage =
   "data differs from the last backup, although its pool reported no change; this backup read all of it, but earlier ones may have older content there; check the pool's disks";
 
 /** Saves a disk, and reads only what has changed. Returns undefined if it has to be saved as one tarball instead. */
-export async function saveDiskIncrementally(order: IncrementalSaveRequest, transfer: SaveProgressOptions): Promise<StoredFile | undefined> {
+export async function saveDiskIncrementally(
+  order: IncrementalSaveRequest,
+  transfer: SaveProgressOptions,
+): Promise<StoredFile | undefined> {
   const { file, label, metadata, pool, repository, snapshot, volume, warn } = order;
   const series = sha256Hex(label.schedule).slice(0, 12);
   const history = new DiskBackupHistory(order.workDirectory, `${series}-${sha256Hex(volume).slice(0, 24)}`);

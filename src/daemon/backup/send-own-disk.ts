@@ -76,7 +76,10 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
       try {
         const order = { label, repository, warn: (warning: DiskWarning) => send({ warning }) };
         send({
-          saved: await backUpLocalSnapshot({ clock, clusterApi, host }, snapshot, order, { signal, onProgress }),
+          saved: await backUpLocalSnapshot({ clock, clusterApi, host }, snapshot, order, {
+            signal,
+            onProgress,
+          }),
         });
       } catch (error) {
         send({ failure: describeError(error) });

@@ -21,7 +21,10 @@ import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
 import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
-import { createEssentialObjects, createPoolFromInitOptions } from '../../membership/founding/essential-objects.ts';
+import {
+  createEssentialObjects,
+  createPoolFromInitOptions,
+} from '../../membership/founding/essential-objects.ts';
 import { reconcileEssentials } from '../../membership/founding/reconcile-essentials.ts';
 import { revokeJoinTokens } from '../../membership/joining/sweep-tokens.ts';
 import { reconcileLinks } from '../../membership/links/reconcile-links.ts';
@@ -88,7 +91,10 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     formerLeaders?.values().every((name) => isWitness(viewStore(store).get(members, { name }))) === true;
   if (!isColdStart)
     await clock.sleep(Math.min(countMembers() * headStartMs.perMember, headStartMs.max), signal);
-  const syncDefinitions = createCrdDirectorySync({ ...common, featureLevel: featureLevels.newest }, paths.crds);
+  const syncDefinitions = createCrdDirectorySync(
+    { ...common, featureLevel: featureLevels.newest },
+    paths.crds,
+  );
   await syncDefinitions(signal);
   await createEssentialObjects(clusterApi, peers, signal);
   await createPoolFromInitOptions(clusterApi, { dataDir, logger: context.logger }, signal);

@@ -240,7 +240,9 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const { work = Promise.resolve() } = held;
       // Instances outlive musterd, so they may be running even if a newly started agent has not opened the host yet.
       const host = await open();
-      await awaitWithAbortGracePeriod(work, { part: 'host agent', clock, logger }, stopping.signal).catch(() => undefined);
+      await awaitWithAbortGracePeriod(work, { part: 'host agent', clock, logger }, stopping.signal).catch(
+        () => undefined,
+      );
       await shutDownHost({ host, clock, logger });
     },
     close: () => {

@@ -19,7 +19,10 @@ export interface NameAndAddressesDeps extends Pick<AddressesDeps, 'apiServer' | 
 }
 
 /** Reconciles this member's name and addresses with its Member object. Resolves with the new name after a rename. */
-export async function reconcileNameAndAddresses(deps: NameAndAddressesDeps, signal: AbortSignal): Promise<string | undefined> {
+export async function reconcileNameAndAddresses(
+  deps: NameAndAddressesDeps,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { consensus, clusterApi, agentApi, kubeconfig, stopWork } = deps;
   const context = { ...deps.context, logger: deps.context.logger.child({ part: 'self' }) };
   const { clock, random, logger } = context;

@@ -90,7 +90,11 @@ export class BgpSpeaker {
   readonly #deps: BgpSpeakerDeps;
   readonly #service: Service;
 
-  constructor(commands: CommandRunner, clock: Clock, { bgp, records }: Pick<HostAgentPaths, 'bgp' | 'records'>) {
+  constructor(
+    commands: CommandRunner,
+    clock: Clock,
+    { bgp, records }: Pick<HostAgentPaths, 'bgp' | 'records'>,
+  ) {
     this.#deps = { commands, clock, directory: bgp, recordPath: join(records, 'bgp.json') };
     const pidFile = join(bgp, 'bgpd.pid');
     this.#service = { program: 'bgpd', pidFile, mark: `--pid_file=${pidFile}` };

@@ -59,7 +59,8 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
       throw new HostError('NotSupported', 'Ceph is not installed; install the package muster-cloud');
     }
     const mayRestart = async (name: string): Promise<boolean> =>
-      cluster.status?.restart === name && readState(ceph.tools, signal).then(isSafeToRestartDaemon, () => false);
+      cluster.status?.restart === name &&
+      readState(ceph.tools, signal).then(isSafeToRestartDaemon, () => false);
     const upkeep = { revision, mayRestart };
     const ofSeat = await reconcileSeat(pass, upkeep, signal);
     const wanted = own.filter((disk) => !released.includes(disk));

@@ -75,7 +75,9 @@ export class CephHost {
 
   /** Returns the UIDs of the CephDisks that have an OSD directory on this host. */
   async listOsds(): Promise<readonly string[]> {
-    return (await listDirectory(pathInCephDirectory(this.tools, 'osd'))).filter((name) => !name.includes('.'));
+    return (await listDirectory(pathInCephDirectory(this.tools, 'osd'))).filter(
+      (name) => !name.includes('.'),
+    );
   }
 
   /** Call this while the network is still up: an OSD that notifies its monitor of the shutdown does not stall clients. */

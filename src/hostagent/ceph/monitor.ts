@@ -56,7 +56,11 @@ export function describeMgrOrMds(
     if (await isAccessible(keyring)) return;
     await mkdir(data, { recursive: true });
     if (kind === 'mgr') await replaceFile(join(data, 'bcrypt.py'), withoutBcrypt);
-    const entry = await runCephCommand(tools, ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]], signal);
+    const entry = await runCephCommand(
+      tools,
+      ['auth', 'get-or-create', `${kind}.${id}`, ...rights[kind]],
+      signal,
+    );
     await replaceFile(keyring, entry);
   };
   return { kind, id, data, environment: [`PYTHONPATH=${data}`], prepare };
@@ -80,7 +84,12 @@ async function makeStore(
     );
   else await runCephCommand(tools, ['mon', 'getmap', '--out-file', map], signal);
   const given = ['--monmap', map, '--keyring', pathInCephDirectory(tools, 'mon.keyring')];
-  await runOfflineCephTool(tools, 'ceph-mon', ['--mkfs', '--id', name, '--mon-data', draft, ...given], signal);
+  await runOfflineCephTool(
+    tools,
+    'ceph-mon',
+    ['--mkfs', '--id', name, '--mon-data', draft, ...given],
+    signal,
+  );
   await mkdir(pathInCephDirectory(tools, 'mon'), { recursive: true });
   await rename(draft, pathInCephDirectory(tools, 'mon', name));
 }

@@ -11,7 +11,13 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { findDiskSignature } from '../storage/backing-store.ts';
-import { runCephCommand, runCephCommandJson, pathInCephDirectory, runOfflineCephTool, type CephTools } from './ceph-tools.ts';
+import {
+  runCephCommand,
+  runCephCommandJson,
+  pathInCephDirectory,
+  runOfflineCephTool,
+  type CephTools,
+} from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
 import { formatKeyring } from './format-config.ts';
 import type { LeavingOsd } from './plan.ts';
@@ -73,7 +79,12 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
 async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<void> {
   const device = await requireDisk(tools, uidOf(disk), disk.spec.path, signal);
   await mkdir(data, { recursive: true });
-  await runOfflineCephTool(tools, 'ceph-bluestore-tool', ['prime-osd-dir', '--dev', device, '--path', data], signal);
+  await runOfflineCephTool(
+    tools,
+    'ceph-bluestore-tool',
+    ['prime-osd-dir', '--dev', device, '--path', data],
+    signal,
+  );
   await linkDisk(data, device);
 }
 

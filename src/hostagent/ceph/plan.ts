@@ -42,7 +42,10 @@ export function chooseReplicationLayout(
 }
 
 /** Sets the defaults for pools that are created later. */
-export function planPoolDefaults({ copies, failureDomain }: ReplicationLayout, state: CephState): readonly CephCommandArgs[] {
+export function planPoolDefaults(
+  { copies, failureDomain }: ReplicationLayout,
+  state: CephState,
+): readonly CephCommandArgs[] {
   const rule = state.crushmap.rules.find(({ rule_name: name }) => name === rules[failureDomain]);
   if (rule === undefined) return [];
   return [
@@ -51,7 +54,10 @@ export function planPoolDefaults({ copies, failureDomain }: ReplicationLayout, s
   ];
 }
 
-export function planCrushRule({ failureDomain }: ReplicationLayout, { crushmap }: CephState): readonly CephCommandArgs[] {
+export function planCrushRule(
+  { failureDomain }: ReplicationLayout,
+  { crushmap }: CephState,
+): readonly CephCommandArgs[] {
   const name = rules[failureDomain];
   if (crushmap.rules.some((rule) => rule.rule_name === name)) return [];
   return [

@@ -125,7 +125,8 @@ export async function thawDescendantCgroups(
 
 /** Whether freezing has completed for all processes. */
 export async function isFreezeComplete(directories: Directories): Promise<boolean> {
-  const path = findCgroupFile(directories, 'cgroup.events') ?? findCgroupFile(directories, 'freezer.state') ?? '';
+  const path =
+    findCgroupFile(directories, 'cgroup.events') ?? findCgroupFile(directories, 'freezer.state') ?? '';
   return /^FROZEN$|^frozen 1$/m.test(await readFile(path, 'utf8'));
 }
 

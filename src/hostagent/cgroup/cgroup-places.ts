@@ -49,7 +49,11 @@ export async function locateCgroup(pid: number, cgroup: string): Promise<readonl
   return parseCgroupDirectories(mounts, own, cgroup);
 }
 
-export function parseCgroupDirectories(mountInfo: string, process: string, cgroup: string): readonly string[] {
+export function parseCgroupDirectories(
+  mountInfo: string,
+  process: string,
+  cgroup: string,
+): readonly string[] {
   const hierarchies = mountInfo.split('\n').flatMap((line) => {
     const [, , , root = '', point = ''] = line.split(' ');
     const [type, , options = ''] = line.replace(/^.* - /, '').split(' ');

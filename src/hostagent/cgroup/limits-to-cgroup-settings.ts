@@ -20,7 +20,10 @@ const usualWeight = 100;
 const highestPriority = 10;
 
 /** Translates the limits to cgroup settings. liblxc applies them at start, and the agent while the container runs. */
-export function limitsToCgroupSettings(limits: InstanceLimits, host: CgroupHostFacts): readonly CgroupSetting[] {
+export function limitsToCgroupSettings(
+  limits: InstanceLimits,
+  host: CgroupHostFacts,
+): readonly CgroupSetting[] {
   return [
     ...memorySettings(limits, host),
     ...quotaSettings(limits, host),

@@ -52,7 +52,9 @@ export function parseUsage(texts: CgroupFileContents): InstanceUsage {
   const limit = Number(memoryLimit || 'max');
   // Inactive page cache is not counted, because the kernel reclaims it when the memory is needed.
   const spare =
-    parseNumberAfterKey(memoryStat, 'total_inactive_file') ?? parseNumberAfterKey(memoryStat, 'inactive_file') ?? 0;
+    parseNumberAfterKey(memoryStat, 'total_inactive_file') ??
+    parseNumberAfterKey(memoryStat, 'inactive_file') ??
+    0;
   const microseconds = parseNumberAfterKey(cpu, 'usage_usec');
   return {
     cpuSeconds: microseconds === undefined ? Number(cpu) / 1e9 : microseconds / 1e6,

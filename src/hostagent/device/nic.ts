@@ -14,7 +14,11 @@ import type { NetworkHost } from '../network/driver.ts';
 import { networkLabel } from '../network/names.ts';
 import { describeNic, buildNicParentFields } from '../network/parent/describe-nic.ts';
 import type { DeviceProblem, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
-import { describeUnmetAddressRequest, hasRequestedAddresses, withNetworkPortAddresses } from './with-network-port-addresses.ts';
+import {
+  describeUnmetAddressRequest,
+  hasRequestedAddresses,
+  withNetworkPortAddresses,
+} from './with-network-port-addresses.ts';
 
 export function resolveNic(
   instance: Instance,
@@ -34,7 +38,8 @@ export function resolveNic(
   if (trouble !== undefined) return trouble;
   const desired = buildNetworkHost(instance, device, nic, network);
   const host = withNetworkPortAddresses(desired, network, port);
-  if (host === undefined || !hasRequestedAddresses(desired, host, network)) return describeUnmetAddressRequest(network, port);
+  if (host === undefined || !hasRequestedAddresses(desired, host, network))
+    return describeUnmetAddressRequest(network, port);
   const spec: NicSpec = {
     type: 'nic',
     id: host.id,

@@ -48,7 +48,10 @@ export function hasRequestedAddresses(desired: NetworkHost, host: NetworkHost, {
   );
 }
 
-export function describeUnmetAddressRequest({ metadata }: Network, port: NetworkPort | undefined): DeviceProblem {
+export function describeUnmetAddressRequest(
+  { metadata }: Network,
+  port: NetworkPort | undefined,
+): DeviceProblem {
   const allocated = findCondition(port?.status, 'Allocated');
   return allocated?.status === 'False'
     ? { reason: allocated.reason, message: allocated.message }

@@ -35,7 +35,10 @@ export async function enforceSavedNftTables(deps: HoldDeps, signal: AbortSignal)
       }
       const { failed, repaired } = await tables.repair(tables.list(), until);
       if (repaired.length > 0)
-        logger.warn({ tables: formatTruncatedList(repaired.map(({ name }) => name)) }, 'the host has drifted');
+        logger.warn(
+          { tables: formatTruncatedList(repaired.map(({ name }) => name)) },
+          'the host has drifted',
+        );
       await clock.sleep(pauseMs, until);
       return failed.length > 0 ? { recheckMs: retryMs } : undefined;
     },

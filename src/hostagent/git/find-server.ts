@@ -27,7 +27,9 @@ export async function findServer({
   servers,
 }: Pick<GitRequest, 'secret' | 'servers' | 'spec'>): Promise<GitServer> {
   const url = parseUrl(spec.url);
-  const isNamed = servers.some((server) => URL.canParse(server) && isUnderBaseUrl(new URL(`${url.href}/`), server));
+  const isNamed = servers.some(
+    (server) => URL.canParse(server) && isUnderBaseUrl(new URL(`${url.href}/`), server),
+  );
   if (url.protocol === 'http:' && secret['password'] !== undefined && !isNamed) {
     throw new GitError(
       'Misconfigured',

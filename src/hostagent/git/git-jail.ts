@@ -89,7 +89,9 @@ export async function openGitJail(
         if (!isHostError(error)) throw error;
         const trouble = gate?.findTrouble();
         const why =
-          trouble === undefined ? explain(error, listCredentialsToRedact(request.secret)) : describeError(trouble);
+          trouble === undefined
+            ? explain(error, listCredentialsToRedact(request.secret))
+            : describeError(trouble);
         throw new GitError(step.reason, `${step.doing}: ${why}`);
       }
     },

@@ -47,7 +47,8 @@ export async function fetchContent(
     };
     const response = await connection.send({ method: 'GET', path, headers }, deadline.signal);
     const { statusCode = 0 } = response;
-    if (statusCode !== 200 && statusCode !== 206) throw apiErrorFromResponse(statusCode, await text(response), doing);
+    if (statusCode !== 200 && statusCode !== 206)
+      throw apiErrorFromResponse(statusCode, await text(response), doing);
     deadline.lift();
     const close = (): Promise<void> => {
       deadline[Symbol.dispose]();

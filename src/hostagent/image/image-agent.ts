@@ -71,7 +71,13 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
       case 'keep': {
         // The content arrived by another route, so a pending upload is acknowledged without being read.
         deps.takeUpload(key)?.settle?.();
-        const told = await reportImageStatus(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
+        const told = await reportImageStatus(
+          deps,
+          stored,
+          { name: memberName, state: 'Ready' },
+          local,
+          signal,
+        );
         await removeUnwanted(deps, signal);
         return { recheckMs: (await updateImage(deps, told, signal)) ? progressEveryMs : resyncMs };
       }

@@ -47,5 +47,7 @@ export function isUpdateDue(image: Image, memberName: string, nowMs: number, int
 
 function isWorthRetrying(status: Image['status']): boolean {
   const last = findCondition(status, 'UpToDate');
-  return last !== undefined && last.status !== 'True' && !(status?.updateRejected ?? isUpdateRejectedMessage(last));
+  return (
+    last !== undefined && last.status !== 'True' && !(status?.updateRejected ?? isUpdateRejectedMessage(last))
+  );
 }

@@ -12,7 +12,13 @@ import { commitDraft, setAgentCondition } from '../agent-tools.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
-import { addImage, blockImageRemoval, longestImportMs, type ImportDeps, withDeadlineRenewal } from './import-image.ts';
+import {
+  addImage,
+  blockImageRemoval,
+  longestImportMs,
+  type ImportDeps,
+  withDeadlineRenewal,
+} from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { PermanentFailure } from './rejected-sources.ts';
 import { describeContent } from './report-image.ts';
@@ -59,13 +65,21 @@ async function bringNewest(
   signal: AbortSignal,
 ): Promise<void> {
   const { arrivals, clock, events, openSource } = deps;
-  using deadline = createDeadline(clock, longestImportMs, `updating from ${formatImageSource(stored)}`, signal);
+  using deadline = createDeadline(
+    clock,
+    longestImportMs,
+    `updating from ${formatImageSource(stored)}`,
+    signal,
+  );
   using arrival = blockImageRemoval(arrivals);
   let newer: StoredImage | undefined;
   let conditionText: ConditionText;
   let updateRejected: boolean | undefined;
   try {
-    const checkSize = withDeadlineRenewal(deadline, await readImageQuota(deps.clusterApi, stored, deadline.signal));
+    const checkSize = withDeadlineRenewal(
+      deadline,
+      await readImageQuota(deps.clusterApi, stored, deadline.signal),
+    );
     const source = await openSource(stored, undefined, notify, deadline.signal);
     if (source.digest !== stored.status?.digest)
       newer = await addImage(deps, stored, { ...arrival.watch(source), checkSize }, deadline.signal);

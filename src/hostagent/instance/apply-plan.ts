@@ -18,7 +18,9 @@ import type { RestartPolicy } from './start/restart-policy.ts';
 import { findStartObstacle, type StartObstacleDeps } from './start/start-obstacle.ts';
 import { type DependencyDeps, findAwaitedDependency } from './start/await-dependencies.ts';
 
-export type ApplyPlanDeps = PrepareStepDeps & PickTools<'disks' | 'kept' | 'memberName'> & PickInformers<'members'>;
+export type ApplyPlanDeps = PrepareStepDeps &
+  PickTools<'disks' | 'kept' | 'memberName'> &
+  PickInformers<'members'>;
 
 /** The live changes of a running instance. They are independent of each other. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);

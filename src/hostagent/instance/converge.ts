@@ -14,7 +14,11 @@ import { hasInputs } from './backend/has-inputs.ts';
 import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
 import type { PickTools } from './instance-tools.ts';
-import { type InstanceDriftRepairDeps, detachLostDevices, enableInstanceDriftRepair } from './enable-instance-drift-repair.ts';
+import {
+  type InstanceDriftRepairDeps,
+  detachLostDevices,
+  enableInstanceDriftRepair,
+} from './enable-instance-drift-repair.ts';
 import { checkLiveness } from './liveness/check-liveness.ts';
 import { hostNameOf, volumeName } from './names.ts';
 import type { Pass } from './pass.ts';
@@ -89,7 +93,10 @@ export async function converge(
   const { driver } = deps;
   const hostName = hostNameOf(stored);
   const joinedDisk = await findDiskAwaitingHandover(deps, stored);
-  const world = withLiveMigratedVolumes(createReferenceLookup(deps, stored.metadata), joinedDisk?.joined.volumes);
+  const world = withLiveMigratedVolumes(
+    createReferenceLookup(deps, stored.metadata),
+    joinedDisk?.joined.volumes,
+  );
   const pass: Pass = {
     stored,
     hostName,

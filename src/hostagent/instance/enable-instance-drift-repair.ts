@@ -45,7 +45,11 @@ export async function detachLostDevices(
 }
 
 /** Has the NICs, mounts and limits of a running instance repaired from now on, and sets `pass.missing`. */
-export async function enableInstanceDriftRepair(deps: InstanceDriftRepairDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+export async function enableInstanceDriftRepair(
+  deps: InstanceDriftRepairDeps,
+  pass: Pass,
+  signal: AbortSignal,
+): Promise<void> {
   const { driver, kept } = deps;
   const { hostName: name, observed } = pass;
   const { pid, runsWith, spec } = observed ?? {};
@@ -117,7 +121,13 @@ function listAttached(
     if (spec === undefined || spec.isCutOff === true || host.nic?.refusal !== undefined) return [];
     if (spec.bridge !== wanted.bridge || spec.network !== wanted.network || spec.wiring !== wanted.wiring)
       return [];
-    return { type: network.spec.type, spec, host, portsDirectory, parent: parentInterfaceOn(network, memberName) };
+    return {
+      type: network.spec.type,
+      spec,
+      host,
+      portsDirectory,
+      parent: parentInterfaceOn(network, memberName),
+    };
   });
 }
 

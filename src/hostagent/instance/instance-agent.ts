@@ -9,7 +9,10 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { setAgentCondition, uidOf, type Reconcile } from '../agent-tools.ts';
 import { reconcileIncomingMove, type IncomingMoveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
-import { finishSharedDiskHandover, type SharedDiskHandoverDeps } from '../move/finish-shared-disk-handover.ts';
+import {
+  finishSharedDiskHandover,
+  type SharedDiskHandoverDeps,
+} from '../move/finish-shared-disk-handover.ts';
 import { revertDiskRename, type RevertRenameDeps } from '../move/revert-disk-rename.ts';
 import { finishMoveOnSource } from '../move/leave.ts';
 import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
@@ -123,7 +126,11 @@ function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: I
 
 /** Whether the instance is being live-migrated here from another cluster. */
 function isComingLive(instance: Instance | undefined): boolean {
-  return isWanted(instance) && findLiveTransferRequest(instance)?.step === 'Receive' && !isHeldForHandover(instance);
+  return (
+    isWanted(instance) &&
+    findLiveTransferRequest(instance)?.step === 'Receive' &&
+    !isHeldForHandover(instance)
+  );
 }
 
 function isWanted(instance: Instance | undefined): instance is Instance {

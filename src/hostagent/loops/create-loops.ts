@@ -183,7 +183,10 @@ export function createLoops(
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,
-      keys: mergeKeys(ownKeys(informers.pools, changeAffectsMember(memberName)), requeuePoolsOnCephReady(informers)),
+      keys: mergeKeys(
+        ownKeys(informers.pools, changeAffectsMember(memberName)),
+        requeuePoolsOnCephReady(informers),
+      ),
       records: poolRecords,
     },
     networks: {

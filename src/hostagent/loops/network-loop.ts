@@ -67,14 +67,19 @@ export function createNetworkLoop(
       const firewall =
         stored.spec.type === 'bridge' ? await host.findObstacles?.(isOpen ? local : spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);
-      const missing = await enforcedHostStateOf(host.commands).recheck({ kind: 'Network', name: spec.name }, signal);
+      const missing = await enforcedHostStateOf(host.commands).recheck(
+        { kind: 'Network', name: spec.name },
+        signal,
+      );
       return {
         ...(firewall === undefined ? {} : { firewall }),
         ...(bgpPeers && { bgpPeers }),
         ...(probing && { probing }),
         ...(probeAddress !== undefined && { probeAddress }),
         ...(unreachable && { unreachable }),
-        ...(missing.length > 0 && { message: `cannot restore ${formatTruncatedList(missing.map(({ what }) => what))}` }),
+        ...(missing.length > 0 && {
+          message: `cannot restore ${formatTruncatedList(missing.map(({ what }) => what))}`,
+        }),
       };
     },
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
@@ -90,7 +95,13 @@ function withAcknowledgements(
 ): ReconcilePolicies {
   const { clusterApi, logger, memberName } = tools;
   const acknowledge = async (forward: NetworkForward, signal: AbortSignal): Promise<void> => {
-    const isTaken = await sendStatusEntryToLeader(tools, networkForwards, forward, forward.status?.revision, signal);
+    const isTaken = await sendStatusEntryToLeader(
+      tools,
+      networkForwards,
+      forward,
+      forward.status?.revision,
+      signal,
+    );
     if (isTaken === undefined) await acknowledgeForward(clusterApi, forward, [memberName], signal);
   };
   return async (network, signal) => {
@@ -98,7 +109,8 @@ function withAcknowledgements(
     const pending = forwards
       .list()
       .filter(
-        (forward) => forward.spec.network === network.metadata.name && awaitsDrainAckFrom(forward, memberName),
+        (forward) =>
+          forward.spec.network === network.metadata.name && awaitsDrainAckFrom(forward, memberName),
       );
     await reconcile(network, signal);
     if (isOvn(network)) return;

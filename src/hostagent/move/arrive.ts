@@ -4,7 +4,12 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isHealedFromStandbySince } from '../../api/healing/run-lease.ts';
 import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
-import { findUnchangedSharedPool, liveMoveSharesDisks, listIncomingVolumes, type Move } from '../../api/placement/move.ts';
+import {
+  findUnchangedSharedPool,
+  liveMoveSharesDisks,
+  listIncomingVolumes,
+  type Move,
+} from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitStatus, uidOf } from '../agent-tools.ts';
@@ -30,7 +35,12 @@ import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, IncomingMoveJobs } from './arrivals.ts';
 import { withLiveMigratedVolumes } from './joined-disks.ts';
 import { readMoveOffer } from './read-move-offer.ts';
-import { deleteVmOfEarlierAttempt, receiveLive, requireSecretsAndConfigMaps, type ReceiveLiveDeps } from './receive-live.ts';
+import {
+  deleteVmOfEarlierAttempt,
+  receiveLive,
+  requireSecretsAndConfigMaps,
+  type ReceiveLiveDeps,
+} from './receive-live.ts';
 import { repeatPrecopyPasses } from './repeat-passes.ts';
 import { recordSpareDiskClaim, removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
@@ -152,7 +162,11 @@ async function receiveRunning(
   return liveMoveSharesDisks(stored) ? { attempt, atMs: deps.clock.now(), rootfs, volumes } : undefined;
 }
 
-function remember({ records }: IncomingMoveDeps, { stored, hostName }: Arriving, disk: DiskRecord): Promise<void> {
+function remember(
+  { records }: IncomingMoveDeps,
+  { stored, hostName }: Arriving,
+  disk: DiskRecord,
+): Promise<void> {
   return records.put(
     { uid: uidOf(stored), object: toRecordedInstance(stored), disk, move: 'arriving' },
     hostName,

@@ -18,7 +18,12 @@ export interface LiveMoveOfferVerdict {
   readonly failure?: string;
 }
 
-export function evaluateLiveMoveOffer({ step, state, staysUp, isLeftFrozen }: LiveMoveOffer): LiveMoveOfferVerdict {
+export function evaluateLiveMoveOffer({
+  step,
+  state,
+  staysUp,
+  isLeftFrozen,
+}: LiveMoveOffer): LiveMoveOfferVerdict {
   if (state === 'Failed') return { action: staysUp ? 'goOn' : 'stop' };
   if (!staysUp) return { action: 'wait', failure: 'it was stopped during the move' };
   if (step !== 'End' && !isLeftFrozen) return { action: 'offer' };

@@ -13,7 +13,9 @@ import { claimVolume } from '../storage/shared/claim-volume.ts';
 import { hasVolumeArrived, isReleaseOverdue } from './joined-disks.ts';
 import { isStillPlacedHere } from './take-over-disk.ts';
 
-export type SharedDiskHandoverDeps = PickTools<'clock' | 'clusterApi' | 'disks' | 'driver' | 'events' | 'records'> &
+export type SharedDiskHandoverDeps = PickTools<
+  'clock' | 'clusterApi' | 'disks' | 'driver' | 'events' | 'records'
+> &
   ReferenceLookupDeps;
 
 /** Returns the record of a disk whose live move is not finished. */
@@ -61,8 +63,15 @@ export async function finishSharedDiskHandover(
 }
 
 /** A volume that was detached since the handover will not arrive. */
-function haveVolumesArrived(deps: ReferenceLookupDeps, stored: Instance, { volumes }: LiveMigratedDisks): boolean {
-  const { devices } = expandWithExistingProfiles(stored, createReferenceLookup(deps, stored.metadata).getProfile);
+function haveVolumesArrived(
+  deps: ReferenceLookupDeps,
+  stored: Instance,
+  { volumes }: LiveMigratedDisks,
+): boolean {
+  const { devices } = expandWithExistingProfiles(
+    stored,
+    createReferenceLookup(deps, stored.metadata).getProfile,
+  );
   return volumes.every(
     ({ metadata: { name } }) =>
       hasVolumeArrived(deps.informers.volumes.get(keyInNamespaceOf(stored, name))) ||

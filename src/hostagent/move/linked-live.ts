@@ -35,7 +35,10 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 export type LinkedLiveDeps = CommitReportDeps &
   DetachNicsDeps &
   ReceiveLiveDeps &
-  PickTools<'records' | 'wake'> & { readonly arrivals: IncomingMoveJobs; readonly openLinkedSource: OpenLinkedSource };
+  PickTools<'records' | 'wake'> & {
+    readonly arrivals: IncomingMoveJobs;
+    readonly openLinkedSource: OpenLinkedSource;
+  };
 
 type Said = Omit<LiveTransferReport, 'run'>;
 

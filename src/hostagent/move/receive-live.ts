@@ -56,7 +56,10 @@ export async function receiveLive(
 }
 
 /** Throws if a missing Secret or ConfigMap would block the instance's start on this member. */
-export async function requireSecretsAndConfigMaps(deps: ReceiveLiveDeps, stored: Instance): Promise<InputValues> {
+export async function requireSecretsAndConfigMaps(
+  deps: ReceiveLiveDeps,
+  stored: Instance,
+): Promise<InputValues> {
   const { values, problem } = await deps.inputSources.resolve(
     stored,
     createReferenceLookup(deps, stored.metadata).getProfile,

@@ -129,7 +129,10 @@ async function release(
   signal: AbortSignal,
 ): Promise<InstanceStatus> {
   const record = await requireRecord(deps, held);
-  await deps.records.put({ ...record, object: toRecordedInstance(held.stored), move: 'leaving' }, held.hostName);
+  await deps.records.put(
+    { ...record, object: toRecordedInstance(held.stored), move: 'leaving' },
+    held.hostName,
+  );
   const sharedPool = findUnchangedSharedPool(held.stored);
   if (sharedPool !== undefined && move.live !== true)
     await deps.disks.detach(sharedPool, held.volume, signal);
@@ -156,7 +159,10 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   const hostName = instanceHostName(namespace, name);
   const to = volumeName(hostName, uid);
   if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
-  await records.put({ uid, object: toRecordedInstance(successor), disk: { ...disk, isMade: false } }, hostName);
+  await records.put(
+    { uid, object: toRecordedInstance(successor), disk: { ...disk, isMade: false } },
+    hostName,
+  );
   // No `await` may come between this check and the job: the new instance's deletion waits only for jobs that have begun.
   if (findRenamed() !== successor) return { recheckMs };
   disks.changeSnapshot(

@@ -68,7 +68,9 @@ async function takeUp(
     const mayBreak = (): Promise<boolean> => isStillPlacedHere(deps, stored, signal);
     if (isBeingRecovered(stored) && !(await recoverDisk(deps, stored, { pool, volume, mayBreak }, signal)))
       return soon;
-    return isErasureDue(record, stored) && !(await isStillPlacedHere(deps, stored, signal)) ? soon : undefined;
+    return isErasureDue(record, stored) && !(await isStillPlacedHere(deps, stored, signal))
+      ? soon
+      : undefined;
   }
   if (!(await isStillPlacedHere(deps, stored, signal))) return soon;
   if (record !== undefined) return dropEarlierStay(deps, given, record, signal);

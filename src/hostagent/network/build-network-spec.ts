@@ -50,7 +50,9 @@ function buildRaw(network: Network, cluster: Cluster | undefined): Pick<NetworkS
 }
 
 export function findMemberMeshNode(network: Network, memberName: string): NetworkStatusNode | undefined {
-  return isOverlayBridge(network) ? network.status?.nodes?.find(({ name }) => name === memberName) : undefined;
+  return isOverlayBridge(network)
+    ? network.status?.nodes?.find(({ name }) => name === memberName)
+    : undefined;
 }
 
 function buildIpv4(network: Network, node: NetworkStatusNode | undefined): Ipv4Spec | undefined {

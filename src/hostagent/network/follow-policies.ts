@@ -91,7 +91,10 @@ class Bridges {
     const network = this.#informers.networks.get(name);
     if (network?.spec.type !== 'bridge') return false;
     const sources = { acls: this.#informers.acls.list(), networkAcls: network.spec.acls ?? [] };
-    return this.#hasForwards(name) || (this.#listLocal(name)?.some((nic) => mayNicHaveAclRules(nic, sources)) ?? true);
+    return (
+      this.#hasForwards(name) ||
+      (this.#listLocal(name)?.some((nic) => mayNicHaveAclRules(nic, sources)) ?? true)
+    );
   }
 
   #find(matches: (nic: NicOwner, network: Network) => boolean): readonly string[] {

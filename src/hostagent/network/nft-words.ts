@@ -13,7 +13,10 @@ export function filterByIpFamily(family: Family, addresses: readonly string[]): 
 }
 
 /** Returns a rule that matches a set of items, or no rule if there are none, because nft rejects an empty set. */
-export function buildSetMatchRule(items: readonly string[], build: (set: string) => string): readonly string[] {
+export function buildSetMatchRule(
+  items: readonly string[],
+  build: (set: string) => string,
+): readonly string[] {
   return items.length === 0 ? [] : [build(`{ ${[...new Set(items)].join(', ')} }`)];
 }
 

@@ -87,7 +87,8 @@ export function createPolicyReconciler(
     } catch (error) {
       // Guarded NICs then fail closed, and the network's other NICs keep working.
       const sources = { acls: acls.list(), networkAcls: network.spec.acls ?? [] };
-      if (!isHostError(error, 'NotSupported') || (plugged && mayNicHaveAclRules(plugged, sources))) throw error;
+      if (!isHostError(error, 'NotSupported') || (plugged && mayNicHaveAclRules(plugged, sources)))
+        throw error;
       events.record(network, 'Warning', 'Failed', describeError(error));
     }
   };

@@ -3,7 +3,14 @@ import { physicalNetworkName } from '../../api/network/ovn.ts';
 import { HostError } from '../exec/host-error.ts';
 import { expectExit } from '../exec/service.ts';
 import type { TlsFiles } from './credentials.ts';
-import { sendControlCommand, findDaemon, ensureDaemon, stopDaemon, type OvnTools, serviceOf } from './daemons.ts';
+import {
+  sendControlCommand,
+  findDaemon,
+  ensureDaemon,
+  stopDaemon,
+  type OvnTools,
+  serviceOf,
+} from './daemons.ts';
 import { findHostDaemon, formatExternalIds, integrationBridge, type Switch } from './open-switch.ts';
 
 export interface DesiredChassis {
@@ -100,7 +107,12 @@ export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: Ab
   }
   await stopDaemon(tools, 'controller', signal);
   const marks = await readMarks(vswitch, signal);
-  const mappings = ['set', 'Open_vSwitch', '.', ...formatExternalIds({ [mappingsMark]: mergeMappings(marks, []) })];
+  const mappings = [
+    'set',
+    'Open_vSwitch',
+    '.',
+    ...formatExternalIds({ [mappingsMark]: mergeMappings(marks, []) }),
+  ];
   const own = [
     ['del-ssl'],
     ...(vswitch.isHosts

@@ -16,7 +16,10 @@ export interface Switch {
   /** Runs these ovs-vsctl commands in one transaction. */
   change(commands: readonly (readonly string[])[], signal: AbortSignal): Promise<string>;
   /** Returns the name and external_ids of each row in the table. */
-  list(table: 'Bridge' | 'Open_vSwitch' | 'Port', signal: AbortSignal): Promise<readonly RowWithExternalIds[]>;
+  list(
+    table: 'Bridge' | 'Open_vSwitch' | 'Port',
+    signal: AbortSignal,
+  ): Promise<readonly RowWithExternalIds[]>;
 }
 
 export interface RowWithExternalIds {

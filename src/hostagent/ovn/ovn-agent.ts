@@ -140,7 +140,9 @@ function listUplinks(networks: Informer<Network>, memberName: string): readonly 
   return [...names].toSorted().flatMap((name) => {
     const uplink = networks.get(name);
     const parent =
-      uplink?.spec.type === 'bridge' ? networkInterfaceName(name) : uplink && parentInterfaceOn(uplink, memberName);
+      uplink?.spec.type === 'bridge'
+        ? networkInterfaceName(name)
+        : uplink && parentInterfaceOn(uplink, memberName);
     return parent === undefined ? [] : [{ name, parent }];
   });
 }

@@ -4,7 +4,13 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { dropTable, loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
-import { buildChain, buildTable, runShellLines, hostIsolationLines, enforceTableIfLoaded } from './host-network.ts';
+import {
+  buildChain,
+  buildTable,
+  runShellLines,
+  hostIsolationLines,
+  enforceTableIfLoaded,
+} from './host-network.ts';
 import { formatExternalIds, type RowWithExternalIds, type Switch } from './open-switch.ts';
 
 export interface Uplink {
@@ -50,7 +56,9 @@ export async function reconcileUplinks(
       if (parent === undefined) throw new Error(`interface ${uplink.parent} not found`);
       const isOfSwitch = bridges.some(({ name }) => name === uplink.parent);
       if (!isOfSwitch) await connect(deps, bridgeOf(uplink), parent, signal);
-      report.mappings.push(`${physicalNetworkName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`);
+      report.mappings.push(
+        `${physicalNetworkName(uplink.name)}:${isOfSwitch ? uplink.parent : bridgeOf(uplink)}`,
+      );
       if (!isOfSwitch && !parent.flags.includes('LOWER_UP')) throw new Error(`${uplink.parent} has no link`);
       report.working.push(uplink.name);
     } catch (error) {

@@ -122,8 +122,9 @@ export class BackupCommands {
 
   #readSettings(instance: Instance) {
     return (
-      expandWithExistingProfiles(instance, (name) => this.#deps.profiles.get(keyInNamespaceOf(instance, name))).backup ??
-      {}
+      expandWithExistingProfiles(instance, (name) =>
+        this.#deps.profiles.get(keyInNamespaceOf(instance, name)),
+      ).backup ?? {}
     );
   }
 

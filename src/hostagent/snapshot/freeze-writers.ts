@@ -101,7 +101,8 @@ function readLimitMs({ placed, profiles }: FreezeDeps, hostName: string): number
   const name = parseInstanceHostName(hostName);
   const instance = name && placed.get(formatKey(name));
   const expanded =
-    instance && expandWithExistingProfiles(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile)));
+    instance &&
+    expandWithExistingProfiles(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile)));
   const seconds = expanded?.snapshots?.freezeSeconds;
   return seconds === undefined ? undefined : seconds * 1_000;
 }

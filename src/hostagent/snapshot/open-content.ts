@@ -86,7 +86,11 @@ async function openVolumeContent(
   if (pack === undefined)
     throw new HostError('NotSupported', `packing ${description}: pool ${pool.name} has no files to pack`);
   const createdAtMs = Date.parse(snapshot.status?.takenAt ?? '');
-  const metadata = buildMetadataTarball({ architecture: machine(), createdAtMs, properties: { description } });
+  const metadata = buildMetadataTarball({
+    architecture: machine(),
+    createdAtMs,
+    properties: { description },
+  });
   return {
     description,
     metadata,

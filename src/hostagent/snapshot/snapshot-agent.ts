@@ -35,7 +35,13 @@ import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
 import { findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
-import { describeSnapshotJob, findPool, isSourceDiskHeld, isDiskBeingMoved, startLockKeyOfDisk } from './source-disk.ts';
+import {
+  describeSnapshotJob,
+  findPool,
+  isSourceDiskHeld,
+  isDiskBeingMoved,
+  startLockKeyOfDisk,
+} from './source-disk.ts';
 import { isHostError } from '../exec/host-error.ts';
 
 export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
@@ -140,7 +146,8 @@ async function keep(
     await report(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
     return { recheckMs: progressRecheckMs };
   }
-  const disk = image === undefined ? await startLockKeyOfDisk(deps, stored, pool, place.volume, signal) : undefined;
+  const disk =
+    image === undefined ? await startLockKeyOfDisk(deps, stored, pool, place.volume, signal) : undefined;
   if (stored.spec.stateful === true && image?.kind === 'image') throw refuseStateful();
   // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
   if (isSourceDiskHeld(deps, stored)) return { recheckMs: progressRecheckMs };
@@ -207,7 +214,9 @@ function findSize(
   if (volume !== undefined) return contentSizeOf(volume.spec);
   const instance = placed.get(keyInNamespaceOf(snapshot, name));
   if (instance === undefined) return undefined;
-  const expanded = expandWithExistingProfiles(instance, (profile) => profiles.get(keyInNamespaceOf(snapshot, profile)));
+  const expanded = expandWithExistingProfiles(instance, (profile) =>
+    profiles.get(keyInNamespaceOf(snapshot, profile)),
+  );
   const { diskBytes, memoryBytes } = demandOf(expanded, totalmem());
   return diskBytes === 0
     ? undefined
@@ -236,7 +245,8 @@ async function remove(
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
   // A snapshot that is still being taken would appear in the pool after its object is gone.
   if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeSnapshotJob(stored))) {
-    if ((stored.spec.from ?? readSnapshotGroup(stored)) === undefined) return { recheckMs: progressRecheckMs };
+    if ((stored.spec.from ?? readSnapshotGroup(stored)) === undefined)
+      return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }
   if (await isDiskBeingMoved(deps, stored, place)) return { recheckMs: progressRecheckMs };
@@ -265,7 +275,11 @@ async function reportTaken(deps: SnapshotAgentDeps, stored: Snapshot, signal: Ab
   const isReported = status?.takenAt !== undefined;
   const found = isReported ? status.capture : isOwn ? deps.groups.conclude(stored) : spec.capture;
   if (found !== undefined && 'reason' in found) return report(deps, stored, found, signal);
-  const ready = { status: 'True', reason: 'Taken', message: isCaptureTorn(found) ? tornCaptureMessage : '' } as const;
+  const ready = {
+    status: 'True',
+    reason: 'Taken',
+    message: isCaptureTorn(found) ? tornCaptureMessage : '',
+  } as const;
   await report(deps, stored, ready, signal, found);
 }
 
@@ -281,7 +295,8 @@ async function report(
   const status = (draft.status ??= {});
   if (ready.status === 'True' && status.takenAt === undefined) {
     const { from, renamedFrom } = stored.spec;
-    status.takenAt = (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readSnapshotTimeMs(stored, clock.now()));
+    status.takenAt =
+      (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readSnapshotTimeMs(stored, clock.now()));
     status.sequence = renamedFrom?.sequence ?? Math.floor(clock.now());
     if (capture !== undefined) status.capture = { ...status.capture, ...capture };
   }

@@ -119,7 +119,11 @@ export class SnapshotGroups {
   }
 
   /** Returns a condition if the group cannot be taken with that snapshot, now or ever. */
-  async #prepare(own: Snapshot, name: string, signal: AbortSignal): Promise<ConditionText | SnapshotGroupEntry> {
+  async #prepare(
+    own: Snapshot,
+    name: string,
+    signal: AbortSignal,
+  ): Promise<ConditionText | SnapshotGroupEntry> {
     const deps = this.#deps;
     const message = `waiting until snapshot ${name} of its group can be taken on the same member`;
     const waiting = { status: 'False', reason: waitingForGroupReason, message } as const;
@@ -142,7 +146,9 @@ export class SnapshotGroups {
     const instance = of.kind === 'Instance' ? deps.placed.get(keyInNamespaceOf(stored, of.name)) : undefined;
     if (await this.#awaitsThaw(stored, instance, disk, signal)) return taking(describeSnapshotJob(stored));
     const withCommands =
-      instance !== undefined && runsBackupHooks(stored) && deps.commands.hasAny(instance) ? instance : undefined;
+      instance !== undefined && runsBackupHooks(stored) && deps.commands.hasAny(instance)
+        ? instance
+        : undefined;
     return { stored, place, pool, disk, withCommands };
   }
 
@@ -167,7 +173,9 @@ export class SnapshotGroups {
     const volumes = parts.map(({ place }) => place.volume);
     if (new Set(volumes).size < volumes.length)
       return failed('spec.group has two snapshots of the same disk');
-    const busy = parts.find(({ stored, place }) => deps.disks.isBusy(place.volume) || isSourceDiskHeld(deps, stored));
+    const busy = parts.find(
+      ({ stored, place }) => deps.disks.isBusy(place.volume) || isSourceDiskHeld(deps, stored),
+    );
     if (busy !== undefined) return taking(`${doing}: waiting for other work on ${busy.stored.spec.of.name}`);
     const open = new Set(parts);
     const fail = (part: SnapshotGroupEntry, message: string): void => {
@@ -233,7 +241,9 @@ export class SnapshotGroups {
     const { of } = snapshot.spec;
     const instance = of.kind === 'Instance' ? placed.get(keyInNamespaceOf(snapshot, of.name)) : undefined;
     if (instance === undefined) return [];
-    const { devices } = expandWithExistingProfiles(instance, (name) => profiles.get(keyInNamespaceOf(instance, name)));
+    const { devices } = expandWithExistingProfiles(instance, (name) =>
+      profiles.get(keyInNamespaceOf(instance, name)),
+    );
     return listWritableVolumes(devices)
       .filter((name) => isWritable(volumes.get(keyInNamespaceOf(instance, name))))
       .filter((name) => !taken.some(({ spec }) => spec.of.kind === 'StorageVolume' && spec.of.name === name));

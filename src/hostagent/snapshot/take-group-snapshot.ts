@@ -3,7 +3,12 @@ import { describeError } from '../../base/describe-error.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
 import type { VolumeWriters } from '../storage/driver.ts';
 import type { BackupCommands, PreBackupCommandResult } from './backup-commands.ts';
-import { type FreezeDeps, type SnapshotGroupEntry, freezeWriters, isUsedByRunningInstance } from './freeze-writers.ts';
+import {
+  type FreezeDeps,
+  type SnapshotGroupEntry,
+  freezeWriters,
+  isUsedByRunningInstance,
+} from './freeze-writers.ts';
 
 export interface GroupSnapshotDeps extends FreezeDeps {
   readonly commands: Pick<BackupCommands, 'hasAny' | 'runAfter' | 'runBefore'>;

@@ -114,7 +114,14 @@ async function fetchDisk(
   const slot = { volume: nameStandbySlotVolume(disk, round.serial), tag: tagOf(round.serial) };
   await disks.receive(
     disk.pool,
-    { ...slot, source, offer, bases: listStandbySlotVolumes(disk, round.serial - 1), isChanging: false, isRepeated: true },
+    {
+      ...slot,
+      source,
+      offer,
+      bases: listStandbySlotVolumes(disk, round.serial - 1),
+      isChanging: false,
+      isRepeated: true,
+    },
     signal,
     (progress) => report(disk.kind === 'Instance' ? progress : `volume ${disk.name}, ${progress}`),
   );

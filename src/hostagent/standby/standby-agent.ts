@@ -143,7 +143,11 @@ async function refresh(
   }
   const told =
     kind === 'done'
-      ? { member: memberName, pool, copy: { ...round, capture: await readCaptureMethod(deps, stored, round) } }
+      ? {
+          member: memberName,
+          pool,
+          copy: { ...round, capture: await readCaptureMethod(deps, stored, round) },
+        }
       : { ...standby, progress: undefined, message: `member ${memberName}: ${message}` };
   await commitStatus(deps, instances, stored, { standby: told }, signal);
   if (kind === 'done') return undefined;

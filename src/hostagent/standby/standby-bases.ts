@@ -45,7 +45,11 @@ export function listStandbySlotVolumes(disk: StandbyDisk, serial: number): reado
 }
 
 /** Whether the instance, or its next standby copy, may soon come to the member that it has left. */
-export function mayReturnToFormerMember(instance: Instance | undefined, memberName: string, sinceMs: number): boolean {
+export function mayReturnToFormerMember(
+  instance: Instance | undefined,
+  memberName: string,
+  sinceMs: number,
+): boolean {
   const { evacuation, member, move, standby } = instance?.status ?? {};
   if (instance?.spec.standby === undefined || instance.metadata.deletionTimestamp !== undefined) return false;
   if (move?.from === memberName || move?.to === memberName) return true;

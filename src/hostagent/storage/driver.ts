@@ -1,7 +1,11 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import type { ReportProgress } from '../jobs.ts';
-import type { CrossClusterSnapshotSource, ReceiveVolumeRequest, TransferCall } from '../transfer/volume-transfer.ts';
+import type {
+  CrossClusterSnapshotSource,
+  ReceiveVolumeRequest,
+  TransferCall,
+} from '../transfer/volume-transfer.ts';
 import type { DiskSpace } from './file-system-size-for-disk-file.ts';
 import type { ChangeTrackedSnapshot } from './change-tracked-snapshot.ts';
 
@@ -31,7 +35,12 @@ export interface StorageDriver {
   send(pool: PoolRef, sending: SendVolumeRequest, signal: AbortSignal): AsyncIterable<Buffer>;
 
   /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
-  receive(pool: PoolRef, reception: ReceiveVolumeRequest, signal: AbortSignal, report: ReportProgress): Promise<void>;
+  receive(
+    pool: PoolRef,
+    reception: ReceiveVolumeRequest,
+    signal: AbortSignal,
+    report: ReportProgress,
+  ): Promise<void>;
 
   /** Packs the root file system of a snapshot as a tarball, gzipped by default. Absent if the driver has no files. */
   readonly pack?: (

@@ -25,7 +25,11 @@ export function planVolumeRemoval(name: string, observed: PoolObservation): read
 }
 
 /** Returns the names of all volumes with any data in the pool, even if that is only a snapshot left by a deletion. */
-export function listVolumesWithData({ volumes, snapshots, inTransfer = [] }: PoolObservation): readonly string[] {
+export function listVolumesWithData({
+  volumes,
+  snapshots,
+  inTransfer = [],
+}: PoolObservation): readonly string[] {
   return [
     ...new Set([...volumes.map(({ name }) => name), ...snapshots.map(({ volume }) => volume), ...inTransfer]),
   ];

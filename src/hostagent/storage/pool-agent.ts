@@ -72,7 +72,9 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     async tearDown(name, record, signal) {
       if (!isSharedDriver(record.driver) && record.isBeingMade !== true)
         await refuseLockedPool(deps.encryption, { ...record, name }, signal);
-      if (!(await isPoolSourceSafeToModify(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
+      if (
+        !(await isPoolSourceSafeToModify(deps.paths, locatePool(deps.drivers, name, record), record, signal))
+      )
         return deps.paths?.releasePool(name);
       const stored = deps.pools.get(name);
       const isCurrent = stored?.metadata.uid === record.uid;

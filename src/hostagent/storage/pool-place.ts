@@ -67,7 +67,11 @@ export async function createPool(
  * Each container's root is a different user, and must traverse these directories to reach its volume. Other users cannot
  * list them, and each volume's directory admits only its own root, because it may contain setuid files.
  */
-export async function allowDirectoryTraversal(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
+export async function allowDirectoryTraversal(
+  files: PoolFiles,
+  pool: PoolRef,
+  signal: AbortSignal,
+): Promise<void> {
   await files.run('chmod', ['711', '--', pool.source, volumesOf(pool)], signal);
 }
 

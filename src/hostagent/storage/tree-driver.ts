@@ -215,12 +215,20 @@ async function createVolume(
   // A copy with fewer IDs than its original would lose file owners.
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
   const { count } =
-    origin === false ? sharedVolumeIdMap : await readRecordedIdMap(files, findEntry(pool, entries, origin), signal);
+    origin === false
+      ? sharedVolumeIdMap
+      : await readRecordedIdMap(files, findEntry(pool, entries, origin), signal);
   await withRevert(async (revert) => {
     const own = isShared === true ? sharedVolumeIdMap : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
     await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
-      await populateVolumeTree(deps, pool, { from, draft, own, entries, isForDisk: disk !== undefined }, report, signal);
+      await populateVolumeTree(
+        deps,
+        pool,
+        { from, draft, own, entries, isForDisk: disk !== undefined },
+        report,
+        signal,
+      );
       signal.throwIfAborted();
       // The last step cannot be cancelled, only time out: aborted midway, it could leave a volume whose IDs were released.
       const { signal: unstoppable } = new AbortController();

@@ -10,12 +10,27 @@ import type { ReportProgress } from '../jobs.ts';
 import { asContainerRoot, type OwnedTree } from '../storage/content/as-container-root.ts';
 import { requireAdoptable } from '../storage/content/scan-copy-requirements.ts';
 import { flushFiles } from '../storage/content/copy-files.ts';
-import { readTreeOwnership, sharedVolumeIdMap, fileAccessIdMapOf, type OwnerTools } from '../storage/content/tree-owners.ts';
+import {
+  readTreeOwnership,
+  sharedVolumeIdMap,
+  fileAccessIdMapOf,
+  type OwnerTools,
+} from '../storage/content/tree-owners.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
-import { foreignMountDirectory, withIdmappedMountNoSymlinks, withForeignNamespaceMount } from '../storage/disk-program.ts';
+import {
+  foreignMountDirectory,
+  withIdmappedMountNoSymlinks,
+  withForeignNamespaceMount,
+} from '../storage/disk-program.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
 import { buildReceiveBlocksCommand, buildSendBlocksCommand } from './sync-blocks.ts';
-import { buildFileIndexCommand, buildSendFilesCommand, indexFile, touchChangedFiles, pullFiles } from './sync-files.ts';
+import {
+  buildFileIndexCommand,
+  buildSendFilesCommand,
+  indexFile,
+  touchChangedFiles,
+  pullFiles,
+} from './sync-files.ts';
 import { withProgress } from './transfer-progress.ts';
 import type { TransferCall, VolumeSource } from './volume-transfer.ts';
 
@@ -67,7 +82,12 @@ export async function fillFromDirectory(
     deps,
     (call, until, input) => {
       const command = withForeignNamespaceMount(filling, describeCall(deps, filling, call));
-      return streamCommandOutput(deps.sessions, { ...command, doing: `reading ${filling.directory}` }, until, input);
+      return streamCommandOutput(
+        deps.sessions,
+        { ...command, doing: `reading ${filling.directory}` },
+        until,
+        input,
+      );
     },
     report,
   );
@@ -127,16 +147,29 @@ async function share(
   signal: AbortSignal,
 ): Promise<boolean> {
   const copy = asContainerRoot(draft, ['sh', '-c', script, 'share', filling.rootfs]);
-  const shown = withForeignNamespaceMount(filling, withIdmappedMountNoSymlinks(copy, borrowedRootfs, filling, draft.ids));
+  const shown = withForeignNamespaceMount(
+    filling,
+    withIdmappedMountNoSymlinks(copy, borrowedRootfs, filling, draft.ids),
+  );
   // A file system without idmapped mounts fails here, and then nothing is shared.
   return (await read(deps, shown, filling, signal, [1])).includes('shared');
 }
 
 /** Files with higher IDs would silently be copied as owned by `nobody`. */
-async function requireUsualIds(deps: FillDeps, filling: DirectoryCopyRequest, signal: AbortSignal): Promise<void> {
+async function requireUsualIds(
+  deps: FillDeps,
+  filling: DirectoryCopyRequest,
+  signal: AbortSignal,
+): Promise<void> {
   const last = `+${filling.base + sharedVolumeIdMap.count - 1}`;
   const args = [borrowedRootfs, '(', '-uid', last, '-o', '-gid', last, ')', '-printf', '/%P', '-quit'];
-  const found = await read(deps, withForeignNamespaceMount(filling, { program: 'find', args }), filling, signal, [1]);
+  const found = await read(
+    deps,
+    withForeignNamespaceMount(filling, { program: 'find', args }),
+    filling,
+    signal,
+    [1],
+  );
   if (found === '') return;
   throw new HostError(
     'NotSupported',
@@ -151,12 +184,16 @@ function read(
   signal: AbortSignal,
   tolerated: readonly number[],
 ): Promise<string> {
-  return text(streamCommandOutput(sessions, { ...command, doing: `reading ${directory}`, tolerated }, signal));
+  return text(
+    streamCommandOutput(sessions, { ...command, doing: `reading ${directory}`, tolerated }, signal),
+  );
 }
 
 function describeCall({ idMap }: FillDeps, { base }: DirectoryCopyRequest, call: TransferCall) {
   const ids = fileAccessIdMapOf({ ...sharedVolumeIdMap, base }, idMap);
   const tree = { directory: foreignMountDirectory, owner: -1, ids, storedAs: base };
   if (call.kind === 'index') return buildFileIndexCommand(tree, call.isChanging);
-  return call.kind === 'files' ? buildSendFilesCommand(tree, call) : buildSendBlocksCommand(foreignMountDirectory);
+  return call.kind === 'files'
+    ? buildSendFilesCommand(tree, call)
+    : buildSendBlocksCommand(foreignMountDirectory);
 }

@@ -108,7 +108,9 @@ function enclose(
 ): Command {
   const { directory, owner, ids, storedAs } = tree;
   const rootfs = join(directory, 'rootfs');
-  const formatMap = (ranges: readonly IdShiftRange[] = [{ inside: 0, stored: 0, count: ids.count }]): string =>
+  const formatMap = (
+    ranges: readonly IdShiftRange[] = [{ inside: 0, stored: 0, count: ids.count }],
+  ): string =>
     ranges
       .filter(({ inside }) => inside < ids.count)
       .map(
@@ -119,7 +121,12 @@ function enclose(
   const maps = tree.isHostRoot === true ? ['', ''] : [formatMap(uids), formatMap(gids)];
   const command = { program: diskProgram, args: ['enclose', rootfs, mode, ...maps, nodesLibrary, ...words] };
   if (tree.isHostRoot === true) return command;
-  return withIdmappedMountNoSymlinks(command, owner === storedAs ? directory : rootfs, { base: storedAs }, ids);
+  return withIdmappedMountNoSymlinks(
+    command,
+    owner === storedAs ? directory : rootfs,
+    { base: storedAs },
+    ids,
+  );
 }
 
 function explain(error: unknown, { ids }: OwnedTree): unknown {

@@ -9,7 +9,13 @@ import { privilegeLimitOf } from '../storage/content/tree-rights.ts';
 import type { PoolRef } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { indexFile, receiveFiles, receiveStateFiles } from './sync-files.ts';
-import { namePartlyReceivedEntry, createStreamTag, volumeOfTransfer, isSentBaseCopy, nameSentBaseCopy } from './transfer-entries.ts';
+import {
+  namePartlyReceivedEntry,
+  createStreamTag,
+  volumeOfTransfer,
+  isSentBaseCopy,
+  nameSentBaseCopy,
+} from './transfer-entries.ts';
 import { withProgress } from './transfer-progress.ts';
 import { copyBase, findParentStream, nameStreamReceiveEntry } from './tree-bases.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';

@@ -63,13 +63,19 @@ export function openRemoteSource(
     const path = `${resourcePath(resource, { name, namespace })}/transfer?${query.toString()}`;
     const request = connection.begin({ method: 'PUT', path, headers: {} }, signal, bufferBytes);
     request.on('error', () => undefined); // handled below
-    request.setTimeout(transferIdleTimeoutMs, () => request.destroy(new Error('the member stopped responding')));
+    request.setTimeout(transferIdleTimeoutMs, () =>
+      request.destroy(new Error('the member stopped responding')),
+    );
     if (input === undefined) request.end();
     else input.pipe(request).flushHeaders();
     try {
       const [response] = (await once(request, 'response')) as [IncomingMessage]; // the argument of the 'response' event
       if (response.statusCode !== 200)
-        throw apiErrorFromResponse(response.statusCode ?? 0, await readText(response, maxRefusalBytes), doing);
+        throw apiErrorFromResponse(
+          response.statusCode ?? 0,
+          await readText(response, maxRefusalBytes),
+          doing,
+        );
       for await (const chunk of response as AsyncIterable<Buffer>) {
         triggerGcForChunk(chunk, 3);
         yield chunk;

@@ -15,8 +15,18 @@ import { volumesOf } from '../storage/pool-files.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
 import { sendToPeer } from './peer-rsync.ts';
 import { buildFingerprintCommand } from './refresh-files.ts';
-import { buildSendBlocksCommand, findDiskScript, parseFindDiskOutput, buildSyncFileCommand } from './sync-blocks.ts';
-import { buildFileIndexCommand, buildPackStateFilesCommand, buildSendFilesCommand, refuseRawArchive } from './sync-files.ts';
+import {
+  buildSendBlocksCommand,
+  findDiskScript,
+  parseFindDiskOutput,
+  buildSyncFileCommand,
+} from './sync-blocks.ts';
+import {
+  buildFileIndexCommand,
+  buildPackStateFilesCommand,
+  buildSendFilesCommand,
+  refuseRawArchive,
+} from './sync-files.ts';
 import { nameSentBaseCopy } from './transfer-entries.ts';
 import { buildMeasureSizeCommand } from './transfer-progress.ts';
 import type { TreeTransferDeps } from './tree-streams.ts';
@@ -132,7 +142,8 @@ async function openAnswer(
   if (call.kind === 'subvolumes') return run(buildListSubvolumesCommand(directory));
   const found = await readTreeOwnership(deps, directory, signal);
   if (call.kind === 'peer') return sendToPeer(deps, found, { ...call, input }, signal);
-  if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await scanCopyRequirements(files, found, signal)))];
+  if (call.kind === 'survey')
+    return [Buffer.from(JSON.stringify(await scanCopyRequirements(files, found, signal)))];
   const tree = addReadPrivileges(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
   if (call.kind === 'index') return run(buildFileIndexCommand(tree, call.isChanging));

@@ -9,14 +9,23 @@ import { copyTimeoutMs } from '../storage/content/copy-files.ts';
 import { extractTree } from '../storage/content/extract-archive.ts';
 import { collectSubvolumes, recreateSubvolumes } from '../storage/content/subvolumes.ts';
 import type { CopyPrivileges, TreeCopyRequirements } from '../storage/content/tree-copy-requirements.ts';
-import { addWritePrivileges, copyPrivilegesFor, type PrivilegeLimit } from '../storage/content/tree-rights.ts';
+import {
+  addWritePrivileges,
+  copyPrivilegesFor,
+  type PrivilegeLimit,
+} from '../storage/content/tree-rights.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import { diskProgram } from '../storage/disk-program.ts';
 import type { PoolFiles } from '../storage/pool-files.ts';
 import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
 import { fingerprintPairsFile, prepareChangedFilesForRsync } from './refresh-files.ts';
 import { buildReceiveBlocksCommand } from './sync-blocks.ts';
-import { fetchCopyRequirements, type TransferCall, type VolumeOffer, type VolumeSource } from './volume-transfer.ts';
+import {
+  fetchCopyRequirements,
+  type TransferCall,
+  type VolumeOffer,
+  type VolumeSource,
+} from './volume-transfer.ts';
 
 type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 
@@ -61,7 +70,11 @@ mv ${indexFile}.new ${indexFile}
 export function buildFileIndexCommand(tree: OwnedTree, isChanging: boolean): StreamedCommand {
   const lines = ['(', '-cmin', '-2', '-printf', 'just now ./%P\\0', '-o', '-printf', '%i %C@ ./%P\\0', ')'];
   const find = ['find', `${tree.directory}/rootfs`, '-type', 'f', ...lines];
-  return { ...asContainerRoot(tree, find), doing: `listing ${tree.directory}`, tolerated: isChanging ? [1] : [] };
+  return {
+    ...asContainerRoot(tree, find),
+    doing: `listing ${tree.directory}`,
+    tolerated: isChanging ? [1] : [],
+  };
 }
 
 export function buildSendFilesCommand(tree: OwnedTree, call: FilesCall, kibPerSecond = 0): StreamedCommand {

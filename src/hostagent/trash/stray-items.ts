@@ -104,7 +104,8 @@ export class StrayItems {
     }
     if (stored === undefined)
       await createItem(clusterApi, { ...record.item, spec: { ...spec, member: memberName } }, signal);
-    else if (listStrayIdsToDiscard(members.get(memberName)).includes(disk)) await this.#discard(stored, signal);
+    else if (listStrayIdsToDiscard(members.get(memberName)).includes(disk))
+      await this.#discard(stored, signal);
     // A renamed disk cannot be adopted in place, which clients try for the other reasons.
     if (record.reason === 'PlacedElsewhere') return later;
     const facts = { uid: readManifest(record.item).metadata.uid, isDeleted: false, isDiscarded: false };
@@ -139,7 +140,8 @@ export class StrayItems {
   async #discard(root: TrashItem, signal: AbortSignal): Promise<void> {
     const all = this.#deps.trash.list();
     const isOnlyOwn = (item: TrashItem): boolean =>
-      wasTrashedBySameHealing(root, item) && !all.some((other) => other !== root && wasTrashedBySameHealing(other, item));
+      wasTrashedBySameHealing(root, item) &&
+      !all.some((other) => other !== root && wasTrashedBySameHealing(other, item));
     if (root.metadata.deletionTimestamp !== undefined) return;
     for (const item of [...all.filter(isOnlyOwn), root])
       await dropTrashItem(this.#deps, item, undefined, signal);

@@ -44,7 +44,9 @@ export async function swapDisk(
     renameBy: id,
     leavesSnapshots: true,
   } as const;
-  if (await trash.keepDisplaced(withReplacedDiskStatus(owner, swap), { pool, volume, sizeBytes }, how, signal))
+  if (
+    await trash.keepDisplaced(withReplacedDiskStatus(owner, swap), { pool, volume, sizeBytes }, how, signal)
+  )
     await renameFromTrash(disks, { pool, volume: disk, to: volume }, () => undefined, signal);
   return 'Requested';
 }

@@ -89,7 +89,10 @@ export class TrashSpaceReclaimer {
   #dropOne(pool: string, { cause, findLack, only }: Demand, signal: AbortSignal): Promise<boolean> {
     const { clock, clusterApi, disks, listItems } = this.#deps;
     return this.#turns.take(pool, signal, async () => {
-      if (!listItems(pool).some(isTrashItemEvictable) || findLack(await disks.measure(pool, signal), Infinity) <= 0)
+      if (
+        !listItems(pool).some(isTrashItemEvictable) ||
+        findLack(await disks.measure(pool, signal), Infinity) <= 0
+      )
         return false;
       await this.#waitForErasures(pool, signal);
       await disks.releaseSpace(pool, signal);

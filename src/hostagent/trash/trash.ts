@@ -154,7 +154,12 @@ export class Trash {
   }
 
   /** Keeps the disk that a rebuild or the restore of a snapshot replaces. `target` identifies the new content. */
-  keepReplaced(owner: DiskOwner, place: Place, reason: 'Rebuilt' | 'Restored', target: string): KeepInTrashOptions {
+  keepReplaced(
+    owner: DiskOwner,
+    place: Place,
+    reason: 'Rebuilt' | 'Restored',
+    target: string,
+  ): KeepInTrashOptions {
     const { clusterApi, disks } = this.#deps;
     if (!this.takes(owner)) return { keepAs: undefined, record: () => Promise.resolve() };
     const { metadata, status } = owner;

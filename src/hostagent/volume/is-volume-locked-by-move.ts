@@ -1,6 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isHandedOver, isHeldForHandover, isVolumeOpenedByMoveTarget, isVolumeMovingAlone } from '../../api/placement/move.ts';
+import {
+  isHandedOver,
+  isHeldForHandover,
+  isVolumeOpenedByMoveTarget,
+  isVolumeMovingAlone,
+} from '../../api/placement/move.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 

@@ -32,7 +32,11 @@ import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-vo
 import { isHostError } from '../exec/host-error.ts';
 import { isVolumeMovingAlone } from '../../api/placement/move.ts';
 import { fetchVolume, releaseVolume, type MoveVolumeDeps } from './move-volume.ts';
-import { findDiskReplacingOperation, reportDiskReplacement, recordDiskReplacementTime } from '../../api/storage/disk-requests.ts';
+import {
+  findDiskReplacingOperation,
+  reportDiskReplacement,
+  recordDiskReplacementTime,
+} from '../../api/storage/disk-requests.ts';
 
 export interface VolumeAgentDeps
   extends
@@ -202,7 +206,9 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
 }
 
 function describeMade(stored: StorageVolume): ConditionText {
-  return buildCannotMoveCondition(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
+  return (
+    buildCannotMoveCondition(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) }
+  );
 }
 
 /** A deleted volume keeps serving its users until the last is gone. The message lists them. */
@@ -231,7 +237,8 @@ async function ensureRecord(
     createdAt: stored.metadata.creationTimestamp,
     contentType: spec.contentType,
     // Until a restore Operation is reported as done, only this record shows that the restore has happened.
-    restored: findDiskReplacingOperation(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
+    restored:
+      findDiskReplacingOperation(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };
   const isNews = !isMade || before.sizeBytes !== sizeBytes;

@@ -157,7 +157,8 @@ async function removeCertificate(call: Call): Promise<Reply> {
 /** Parses a trusted client from a request. `kept` is the existing entry, which supplies the fields that a PATCH leaves out. */
 function readClient(body: Body, kept?: CertificateView): TrustedClient {
   const type = body.text('type') ?? 'client';
-  if (type !== 'client') throw notSupported(`A certificate of the type "${sanitizeAndTruncateLine(type, 40)}"`);
+  if (type !== 'client')
+    throw notSupported(`A certificate of the type "${sanitizeAndTruncateLine(type, 40)}"`);
   const projects = [
     ...new Set(body.texts('projects')?.map((name) => toObjectName(name, 'project')) ?? kept?.projects),
   ];

@@ -36,7 +36,13 @@ import {
 import { grantNewHostAccess, revokeAutomaticGrant } from './grants.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { getSnapshot } from './snapshot-routes.ts';
-import { readConfigAndDevices, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-config-and-devices.ts';
+import {
+  readConfigAndDevices,
+  readOnlyFields,
+  readProfiles,
+  refuseVolatile,
+  writeInstance,
+} from './write-config-and-devices.ts';
 import { formatSettings, withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { removeAndWait } from '../resources/writes.ts';

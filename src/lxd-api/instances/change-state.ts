@@ -16,7 +16,13 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { createOperation, endOperation, followInstance, followOperation, startInstanceOperation } from './follow.ts';
+import {
+  createOperation,
+  endOperation,
+  followInstance,
+  followOperation,
+  startInstanceOperation,
+} from './follow.ts';
 import { revokeAutomaticGrant } from './grants.ts';
 import { getInstance } from './read-related-objects.ts';
 
@@ -53,7 +59,9 @@ export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const change = readChange(body);
   const { description } = actions[change.action];
-  return startInstanceOperation(call, instance, description, (lasting) => applyStateChange(lasting, instance, change));
+  return startInstanceOperation(call, instance, description, (lasting) =>
+    applyStateChange(lasting, instance, change),
+  );
 }
 
 /** `PUT /instances`, for `lxc stop --all`. */
@@ -141,7 +149,9 @@ async function stop(call: Call, instance: Instance, change: StateChange): Promis
 function evaluateStop(current: Instance): Progress {
   const running = findCondition(current.status, 'Running');
   const isDown = running?.status === 'False' && running.observedGeneration === current.metadata.generation;
-  return isDown && current.status?.state === 'Error' ? { kind: 'done' } : evaluateStartStopProgress(current, false);
+  return isDown && current.status?.state === 'Error'
+    ? { kind: 'done' }
+    : evaluateStartStopProgress(current, false);
 }
 
 /** Reverts `spec.running` if the start fails, because in LXD such an instance stays stopped. */

@@ -24,7 +24,12 @@ import { copyInstance } from './copy-instance.ts';
 import { diskTimeoutMs, followInstance, startInstanceOperation } from './follow.ts';
 import { grantNewHostAccess } from './grants.ts';
 import { readRelatedObjects } from './read-related-objects.ts';
-import { readConfigAndDevices, readProfiles, refuseVolatile, writeInstance } from './write-config-and-devices.ts';
+import {
+  readConfigAndDevices,
+  readProfiles,
+  refuseVolatile,
+  writeInstance,
+} from './write-config-and-devices.ts';
 import { readInstanceType } from '../../lxd/read-instance-type.ts';
 import { buildObject } from '../resources/writes.ts';
 

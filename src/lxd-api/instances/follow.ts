@@ -4,7 +4,11 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findPlacementFailure, type Progress, findSpecRejection } from '../../api/instance/instance-progress.ts';
+import {
+  findPlacementFailure,
+  type Progress,
+  findSpecRejection,
+} from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
@@ -53,13 +57,17 @@ export function followInstance(
     if (progress.kind === 'done') return true;
     if (progress.isMemberOffline)
       throw new Error(`Cluster member "${current.status?.member ?? ''}" is offline`);
-    if (progress.isStalled && !isRefused(current)) throw new Error(findPlacementFailure(current) ?? progress.message);
+    if (progress.isStalled && !isRefused(current))
+      throw new Error(findPlacementFailure(current) ?? progress.message);
     return findPlacementFailure(current) ?? progress.message;
   };
   const waitLimit = (current: Instance): number | undefined => {
     if (isAwaitingGrant(current)) return problemTimeoutMs;
-    if (isRefused(current)) return autoGrantsHostAccess(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
-    return findPlacementFailure(current) !== undefined || hasReason(current, 'Failed') ? problemTimeoutMs : timeoutMs;
+    if (isRefused(current))
+      return autoGrantsHostAccess(call, call.namespace) ? problemTimeoutMs : grantTimeoutMs;
+    return findPlacementFailure(current) !== undefined || hasReason(current, 'Failed')
+      ? problemTimeoutMs
+      : timeoutMs;
   };
   return waitFor(call, instances, instance, check, waitLimit);
 }

@@ -24,7 +24,10 @@ export async function copyWithGrant(
   draft: Instance,
   start: (annotations?: Record<string, string>) => Promise<CopyJob>,
 ): Promise<void> {
-  if (!autoGrantsHostAccess(call, draft.metadata.namespace ?? '') || (await repeatsRefusal(call, original, draft)))
+  if (
+    !autoGrantsHostAccess(call, draft.metadata.namespace ?? '') ||
+    (await repeatsRefusal(call, original, draft))
+  )
     return (await start()).follow();
   const job = await start({ [awaitsGrantAnnotation]: 'true' });
   let hasSucceeded: boolean | undefined;
@@ -38,7 +41,8 @@ export async function copyWithGrant(
       if (seen !== undefined && (hasSucceeded === true || job.isCreatorOf(seen))) return { copy: seen };
       return hasSucceeded === undefined ? undefined : { copy: undefined };
     });
-    if (copy !== undefined) await grantHostAccessToCopy(call, original, { ...draft, metadata: copy.metadata });
+    if (copy !== undefined)
+      await grantHostAccessToCopy(call, original, { ...draft, metadata: copy.metadata });
   };
   // A failed grant is reported only if the job fails too, because a job that needs no grant may still move the original.
   const [granted] = await Promise.allSettled([grant()]);

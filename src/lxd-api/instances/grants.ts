@@ -10,7 +10,11 @@ import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
 import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
-import { type HostAccessDenial, type HostGrant, describeDeniedHostAccess } from '../../api/instance/host-access.ts';
+import {
+  type HostAccessDenial,
+  type HostGrant,
+  describeDeniedHostAccess,
+} from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
 import {
   hasRequiredGrant,
@@ -63,7 +67,9 @@ export async function grantNewHostAccess(
       const needed = listUngrantedHostAccess(cluster, after, real);
       return [
         after,
-        listUngrantedHostAccess(cluster, after, known).filter((one) => isDenialInList(one, needed) && !isDenialInList(one, old)),
+        listUngrantedHostAccess(cluster, after, known).filter(
+          (one) => isDenialInList(one, needed) && !isDenialInList(one, old),
+        ),
       ];
     }),
   );
@@ -124,7 +130,9 @@ export async function grantHostAccessToCopy(call: Call, original: Instance, copy
   const there = await listTrustedProfiles({ ...call, namespace }, used);
   await addGrants(call, (cluster) => {
     const refused = listUngrantedHostAccess(cluster, original, here);
-    return [[copy, listUngrantedHostAccess(cluster, copy, there).filter((one) => !isDenialInList(one, refused))]];
+    return [
+      [copy, listUngrantedHostAccess(cluster, copy, there).filter((one) => !isDenialInList(one, refused))],
+    ];
   });
   for (const need of listRequiredRouteGrants(copy, there))
     await grantRoute(call, copy, need, (network) =>
@@ -156,7 +164,8 @@ async function grantRoute(
   await grantOnNetwork(call, need, isDue);
   call.onFailure(async (lasting) => {
     const [instance, known] = await readUser(lasting, owner);
-    if (instance && listRequiredRouteGrants(instance, known).some((one) => isDeepStrictEqual(one, need))) return;
+    if (instance && listRequiredRouteGrants(instance, known).some((one) => isDeepStrictEqual(one, need)))
+      return;
     await changeObject(lasting, networks, await getObject(lasting, networks, need.network), (stored) =>
       withoutAutomaticGrants(stored, need.key, need.field, need.subnet),
     );
@@ -187,7 +196,11 @@ async function withdraw(call: Call, owner: Instance, granted: readonly HostAcces
   });
 }
 
-export async function revokeOnNetworks(call: Call, key: string, field: RequiredNetworkGrant['field']): Promise<void> {
+export async function revokeOnNetworks(
+  call: Call,
+  key: string,
+  field: RequiredNetworkGrant['field'],
+): Promise<void> {
   const revoke = (stored: Network): Network => withoutAutomaticGrants(stored, key, field);
   for (const network of (await listIfAllowed(call, networks)) ?? [])
     await changeObject(call, networks, network, revoke).catch(ignoreReasons('Forbidden'));

@@ -60,7 +60,9 @@ export async function moveInstance(call: Call): Promise<Reply> {
 
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
   await checkRename(call, former, name);
-  return startInstanceOperation(call, former, 'Renaming instance', (lasting) => runRename(lasting, former, name));
+  return startInstanceOperation(call, former, 'Renaming instance', (lasting) =>
+    runRename(lasting, former, name),
+  );
 }
 
 function patchInstance(call: Call, { metadata }: Instance, patch: object): Promise<Instance> {
@@ -97,7 +99,9 @@ async function moveToPool(
     throw notSupported('A move to another pool under the same name, without snapshots or to another member,');
   if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be moved');
   const known = await listObjects(call, profiles);
-  const { devices } = expandWithExistingProfiles(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  const { devices } = expandWithExistingProfiles(instance, (name) =>
+    known.find(({ metadata }) => metadata.name === name),
+  );
   const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
   if (pool === undefined || pool === root?.disk?.pool)
     throw new LxdError(400, 'The instance is already in that project and pool');

@@ -49,7 +49,9 @@ export async function readState(call: Call): Promise<Reply> {
     readUsages(call, [instance]),
     readNetworks(call),
   ]);
-  return syncResponse(showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans));
+  return syncResponse(
+    showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans),
+  );
 }
 
 async function showFull(

@@ -81,7 +81,9 @@ async function createSnapshot(call: Call): Promise<Reply> {
   body.finish(body.json['disk_volumes_mode'] === 'root' ? ['disk_volumes_mode'] : []);
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
   const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
-  return startInstanceOperation(call, instance, 'Snapshotting instance', (lasting) => followSnapshot(lasting, created));
+  return startInstanceOperation(call, instance, 'Snapshotting instance', (lasting) =>
+    followSnapshot(lasting, created),
+  );
 }
 
 export async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
@@ -89,7 +91,8 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
     const { message = 'waiting for its member', reason } = findCondition(status, 'Ready') ?? {};
     if (isTrue(status, 'Stalled') || reason === 'MemberOffline') throw new Error(message);
     // LXD's clients have no way to show a warning.
-    if (created.spec.replaces === undefined && isCaptureTorn(status?.capture)) throw new Error(tornCaptureMessage);
+    if (created.spec.replaces === undefined && isCaptureTorn(status?.capture))
+      throw new Error(tornCaptureMessage);
     return isTrue(status, 'Ready') || message;
   };
   await waitUntil(call, snapshots, created, check, diskTimeoutMs).catch(async (error: unknown) => {

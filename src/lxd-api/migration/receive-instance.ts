@@ -1,6 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatRsyncQuery } from '../../api/instance/incoming.ts';
-import { checkIncomingInstance, refreshExistingInstance, receiveNewInstance, type Sender } from '../../restore/run-reception.ts';
+import {
+  checkIncomingInstance,
+  refreshExistingInstance,
+  receiveNewInstance,
+  type Sender,
+} from '../../restore/run-reception.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { refuseSnapshotProfiles } from '../instances/copy-instance.ts';
@@ -45,13 +50,18 @@ export async function receiveInstance(
       },
     };
     if (existing !== undefined)
-      return refreshExistingInstance(moving, existing, sender, isBare ? [] : await listSnapshots(moving, existing));
+      return refreshExistingInstance(
+        moving,
+        existing,
+        sender,
+        isBare ? [] : await listSnapshots(moving, existing),
+      );
     let created: Instance | undefined;
-    await receiveNewInstance(moving, draft, sender, (one) => grantNewHostAccess(moving, [[undefined, (created = one)]])).catch(
-      async (error: unknown) => {
-        if (created !== undefined) await revokeAutomaticGrant({ ...moving, signal: moving.lasting }, created);
-        throw error;
-      },
-    );
+    await receiveNewInstance(moving, draft, sender, (one) =>
+      grantNewHostAccess(moving, [[undefined, (created = one)]]),
+    ).catch(async (error: unknown) => {
+      if (created !== undefined) await revokeAutomaticGrant({ ...moving, signal: moving.lasting }, created);
+      throw error;
+    });
   });
 }

@@ -8,7 +8,10 @@ import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { showSnapshot, showStatus } from '../../lxd/views/instance-view.ts';
-import { removeTemporarySnapshots, takeTemporarySnapshot } from '../../restore/apply/take-temporary-snapshot.ts';
+import {
+  removeTemporarySnapshots,
+  takeTemporarySnapshot,
+} from '../../restore/apply/take-temporary-snapshot.ts';
 import { startJob } from '../../restore/restore-job.ts';
 import { withQuery } from '../../runtime/request.ts';
 import type { Body } from '../body.ts';

@@ -165,7 +165,10 @@ function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
     const rules = translateRules(direction, given);
     if (new Set(rules?.map(shortHashOfField)).size < given.length)
       throw new LxdError(400, `Duplicate of an ${direction} rule`);
-    const spellings = new Map(readVerbatimValues(acl, 'rules')).set(direction, [shortHashOfField(rules ?? []), given]);
+    const spellings = new Map(readVerbatimValues(acl, 'rules')).set(direction, [
+      shortHashOfField(rules ?? []),
+      given,
+    ]);
     acl = withVerbatimValues(
       { ...acl, spec: patchSpec(acl.spec, { [direction]: { rules } }) },
       'rules',

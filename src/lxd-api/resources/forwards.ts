@@ -142,10 +142,17 @@ async function createForward(call: Call): Promise<Reply> {
 
 /** Waits until the forward is accepted. `NotAllowed` is not final just after a grant, which the controller may see late. */
 function waitUntilAccepted(call: Call, forward: NetworkForward, isJustGranted = false): Promise<unknown> {
-  return waitForCondition(call, networkForwards, forward, acceptedCondition, ({ message, reason, status }) => {
-    if (status === 'True' || (isJustGranted && reason === 'NotAllowed')) return status === 'True' || message;
-    throw new LxdError(400, `The forward is refused: ${message}`);
-  });
+  return waitForCondition(
+    call,
+    networkForwards,
+    forward,
+    acceptedCondition,
+    ({ message, reason, status }) => {
+      if (status === 'True' || (isJustGranted && reason === 'NotAllowed'))
+        return status === 'True' || message;
+      throw new LxdError(400, `The forward is refused: ${message}`);
+    },
+  );
 }
 
 function viewForward(group: Group) {

@@ -69,7 +69,11 @@ export function showNetworkConfig(network: Network, member: string | undefined):
 }
 
 /** Turns the names in `security.acls` into entries of `spec.acls`. An already listed name keeps referring to the same ACL. */
-export async function resolveAcls(call: Call, config: LxdConfigMap, { spec }: Network): Promise<LxdConfigMap> {
+export async function resolveAcls(
+  call: Call,
+  config: LxdConfigMap,
+  { spec }: Network,
+): Promise<LxdConfigMap> {
   let text = '';
   for (const part of (config[aclKey] ?? '').split(/([\s,]+)/)) {
     const name = toObjectName(part);
@@ -86,7 +90,11 @@ export async function resolveAcls(call: Call, config: LxdConfigMap, { spec }: Ne
   return { ...config, [aclKey]: text };
 }
 
-export function buildNetwork(blank: Network, shared: LxdConfigMap, configs: ReadonlyMap<string, LxdConfigMap>): Network {
+export function buildNetwork(
+  blank: Network,
+  shared: LxdConfigMap,
+  configs: ReadonlyMap<string, LxdConfigMap>,
+): Network {
   refuseMusterKeys(shared);
   const { type, description } = blank.spec;
   const spec = [...configs].reduce(
@@ -96,7 +104,11 @@ export function buildNetwork(blank: Network, shared: LxdConfigMap, configs: Read
   return annotateVerbatimConfig(networkRules, { ...blank, spec }, shared);
 }
 
-export function writeNetworkConfig(stored: Network, config: LxdConfigMap, member: string | undefined): Network {
+export function writeNetworkConfig(
+  stored: Network,
+  config: LxdConfigMap,
+  member: string | undefined,
+): Network {
   refuseMusterKeys(config);
   const { own, shared } = splitConfig(config, memberSpecificNetworkKeys);
   const [ownKey] = Object.keys(own);
@@ -125,7 +137,12 @@ export function writeNetworkConfig(stored: Network, config: LxdConfigMap, member
   return annotateVerbatimConfig(networkRules, { ...stored, spec: whole }, wanted);
 }
 
-function setOwn(spec: Network['spec'], member: string, before: LxdConfigMap, after: LxdConfigMap): Network['spec'] {
+function setOwn(
+  spec: Network['spec'],
+  member: string,
+  before: LxdConfigMap,
+  after: LxdConfigMap,
+): Network['spec'] {
   const changed = memberKeys.filter((key) => before[key] !== after[key]);
   return changed.length === 0
     ? spec

@@ -156,7 +156,12 @@ async function listNetworks(call: Call): Promise<Reply> {
   const users = call.recursion === 0 ? [] : await listUsedByEntries(call);
   const isListed = (one: Network): boolean =>
     isShown(call, one) && (isQueryFlagSet(call, 'all-projects') || admitsNamespace(one, call.namespace));
-  const views = await listPoolOrNetworkViews(call, definable, (one) => viewNetwork(call, one, users), isListed);
+  const views = await listPoolOrNetworkViews(
+    call,
+    definable,
+    (one) => viewNetwork(call, one, users),
+    isListed,
+  );
   return replyWithList(call, views, ({ name }) => pathOf(['networks', name]));
 }
 
@@ -174,7 +179,11 @@ async function createNetwork(call: Call): Promise<Reply> {
   const blank = buildObject(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     await completePending(call, definable, { name, type, config }, async (shared, configs) => {
-      const draft = buildNetwork(blank, await resolveAcls(call, withDefaultIPv6Subnet(type, shared), blank), configs);
+      const draft = buildNetwork(
+        blank,
+        await resolveAcls(call, withDefaultIPv6Subnet(type, shared), blank),
+        configs,
+      );
       await establish(call, draft);
     });
   } else await definePending(call, definable, { name, type, config }, (own) => buildNetwork(blank, {}, own));
@@ -208,7 +217,9 @@ async function renameNetwork(given: Call): Promise<Reply> {
   if ((await listObjects(call, members)).length > 1)
     throw new LxdError(400, 'A network cannot be renamed in a cluster of several members');
   await requireUnused(call, network);
-  const hasForward = (await listVisibleObjects(call, networkForwards)).some(({ spec }) => spec.network === before);
+  const hasForward = (await listVisibleObjects(call, networkForwards)).some(
+    ({ spec }) => spec.network === before,
+  );
   if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)
     throw new LxdError(400, 'A network with forwards, peers or raw.dnsmasq cannot be renamed');
   const named = (one: string): Network => copyAsNewObject(one, withChosenSubnets(network));
@@ -227,7 +238,11 @@ async function renameNetwork(given: Call): Promise<Reply> {
     await removeAndWait(call, networks, renamed);
     throw error;
   }
-  await propagateRename(call.clusterApi, { from: { kind: networks.kind, name: before }, to: name }, call.signal);
+  await propagateRename(
+    call.clusterApi,
+    { from: { kind: networks.kind, name: before }, to: name },
+    call.signal,
+  );
   return createdResponse(pathOf(['networks', name]));
 }
 

@@ -68,7 +68,11 @@ async function listPending(call: Call, kind: Kind): Promise<readonly PendingPool
   });
 }
 
-export async function findPending(call: Call, kind: Kind, name: string): Promise<PendingPoolOrNetwork | undefined> {
+export async function findPending(
+  call: Call,
+  kind: Kind,
+  name: string,
+): Promise<PendingPoolOrNetwork | undefined> {
   return (await listPending(call, kind)).find((one) => one.name === name);
 }
 

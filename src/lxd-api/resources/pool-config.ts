@@ -9,7 +9,8 @@ import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.
 import { LxdError } from '../reply.ts';
 
 /** LXD's member-specific keys. Only `source` and `size` can differ between the members of a StoragePool. */
-export const memberSpecificPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
+export const memberSpecificPoolKeys =
+  /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
 /** Three LXD keys map to the field `takeOver`, so each is shown only if the client has written it. */
 const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take_over)$/.test(key)) };
@@ -90,7 +91,11 @@ export function writePoolConfig(
   return size && size !== before['size'] ? { ...pool, spec: withMemberSize(pool.spec, member, size) } : pool;
 }
 
-function writeSharedConfig(stored: StoragePool, description: string | undefined, given: LxdConfigMap): StoragePool {
+function writeSharedConfig(
+  stored: StoragePool,
+  description: string | undefined,
+  given: LxdConfigMap,
+): StoragePool {
   const shown = showPoolConfig(stored, undefined);
   const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
   // An update may omit a member-specific key, because LXD shows such a key only with `?target=`.

@@ -67,7 +67,10 @@ function getPool(call: Call): Promise<StoragePool> {
 }
 
 async function readUsers(call: Call): Promise<FindUsers> {
-  const [users, volumes] = await Promise.all([listUsedByEntries(call), listVisibleObjects(call, storageVolumes)]);
+  const [users, volumes] = await Promise.all([
+    listUsedByEntries(call),
+    listVisibleObjects(call, storageVolumes),
+  ]);
   return (pool) => [
     ...usedByOf(users, ({ disk }) => disk?.pool === pool),
     ...volumes.filter(({ spec }) => spec.pool === pool).map((one) => locateVolume(one)),

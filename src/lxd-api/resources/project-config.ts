@@ -149,7 +149,11 @@ export function showProject(project: Project) {
 }
 
 /** Changes only the fields of keys that differ. Keys without a field, such as `user.*`, are kept as they were written. */
-export function translateProject(stored: Project, description: string | undefined, written: LxdConfigMap): Project {
+export function translateProject(
+  stored: Project,
+  description: string | undefined,
+  written: LxdConfigMap,
+): Project {
   const shown: LxdConfigMap = showProject(stored).config;
   const given = Object.entries(written).filter(([, value]) => value !== '');
   // A client that leaves out a feature does not mean to turn it off.
@@ -269,7 +273,11 @@ export function checkLimits(before: Project, wanted: Project, contents: QuotaCou
 }
 
 /** LXD also refuses a restriction that the project's instances and profiles already violate. */
-export function checkRestriction(before: Project, wanted: Project, { instances, profiles }: QuotaCountedObjects): void {
+export function checkRestriction(
+  before: Project,
+  wanted: Project,
+  { instances, profiles }: QuotaCountedObjects,
+): void {
   const list = ({ restriction: allowed }: Project): readonly string[] =>
     [...profiles.map(withoutHiddenDevices), ...instances].flatMap((one) =>
       (allowed

@@ -86,7 +86,11 @@ export const projectRoutes: RouteGroup = {
   routes: [
     { method: 'GET', path: '/projects', handle: listProjects },
     { method: 'POST', path: '/projects', handle: createProject },
-    { method: 'GET', path, handle: async (call) => replyWithEtag(await viewProject(call, await getProject(call))) },
+    {
+      method: 'GET',
+      path,
+      handle: async (call) => replyWithEtag(await viewProject(call, await getProject(call))),
+    },
     ...buildPutAndPatchRoutes(path, async (call, merge) => {
       const project = await getProject(call);
       const body = merge({ ...showProject(project), used_by: [] });
@@ -286,9 +290,14 @@ async function writeSpec<T extends KubernetesObject>(
   else if (before !== undefined)
     await clusterApi.mergePatch(resource, { namespace, name }, { spec }, { isDryRun }, signal);
   else
-    await clusterApi.create(resource, buildObject<KubernetesObject>(call, resource, { name }, { spec }), signal, {
-      isDryRun,
-    });
+    await clusterApi.create(
+      resource,
+      buildObject<KubernetesObject>(call, resource, { name }, { spec }),
+      signal,
+      {
+        isDryRun,
+      },
+    );
 }
 
 /** Deletes only an empty project, as LXD does. The API would delete a namespace with all its objects. */

@@ -38,7 +38,9 @@ export async function redirectToDefaultProject(call: Call, { method, path }: Rou
 
 /** A project's own profile takes the place of a shared one of its name, so that is the one to show and to change. */
 async function concernsOwnProfile(call: Call, method: string, path: string): Promise<boolean> {
-  const own = ((await listIfAllowed(call, profiles)) ?? []).filter((one) => originalOfSharedCopy(one) === undefined);
+  const own = ((await listIfAllowed(call, profiles)) ?? []).filter(
+    (one) => originalOfSharedCopy(one) === undefined,
+  );
   return path === '/profiles'
     ? method === 'GET' && own.length > 0
     : own.some(({ metadata }) => metadata.name === call.param('name'));

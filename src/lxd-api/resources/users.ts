@@ -24,7 +24,10 @@ export function listVisibleObjects<T extends KubernetesObject>(
 }
 
 /** Reads the specs, because the condition InUse lags and names only some users. */
-export async function listUsedByEntries(call: Call, list = listVisibleObjects): Promise<readonly UsedByEntry[]> {
+export async function listUsedByEntries(
+  call: Call,
+  list = listVisibleObjects,
+): Promise<readonly UsedByEntry[]> {
   const [all, shared] = await Promise.all([list(call, instances), list(call, profiles)]);
   const byProject = Map.groupBy(shared, ({ metadata }) => metadata.namespace);
   const expanded = all.map((one) => ({

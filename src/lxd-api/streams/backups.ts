@@ -48,7 +48,11 @@ export function backupRoutes<T extends KubernetesObject>(
   return [
     { method: 'GET', path: all, handle: (call) => listBackups(call, subjects) },
     { method: 'POST', path: all, handle: (call) => createBackup(call, subjects) },
-    { method: 'GET', path: one, handle: async (call) => syncResponse(showBackup(await getBackup(call, subjects))) },
+    {
+      method: 'GET',
+      path: one,
+      handle: async (call) => syncResponse(showBackup(await getBackup(call, subjects))),
+    },
     { method: 'POST', path: one, handle: (call) => renameBackup(call, subjects) },
     { method: 'DELETE', path: one, handle: (call) => deleteBackup(call, subjects) },
     { method: 'GET', path: `${one}/export`, handle: (call) => exportBackup(call, subjects) },

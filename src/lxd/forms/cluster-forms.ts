@@ -24,7 +24,9 @@ export const clusterForm: LxdForm<ClusterSpec> = {
       ([key, value]) => !proxyKeys.has(key) && !isUnchanged(key, value, site),
     );
     const spec = translateCommon(settingRules, { config: Object.fromEntries(shared) }, stored, site);
-    return patchSpec(spec, { proxy: withKeyErrorPath(['config'], () => translateProxy(config, stored.proxy ?? {})) });
+    return patchSpec(spec, {
+      proxy: withKeyErrorPath(['config'], () => translateProxy(config, stored.proxy ?? {})),
+    });
   },
 };
 

@@ -6,7 +6,13 @@ import { withKeyErrorPath, KeyError, type KeyPath } from '../key-error.ts';
 import type { LxdConfigMap } from '../lxd-objects.ts';
 import { patchSpec, type ConfigRules } from '../translate-config.ts';
 import { describeOmittedKeys, isLxdGeneratedDrive, readDevice } from '../translate-devices.ts';
-import { commonReadOnlyFields, translateCommon, type LxdBody, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import {
+  commonReadOnlyFields,
+  translateCommon,
+  type LxdBody,
+  type LxdForm,
+  type TranslationContext,
+} from './lxd-form.ts';
 import { createNameMapper, findManagedParent, sanitizeName } from './site-naming.ts';
 
 export const profileForm: LxdForm<ProfileSpec> = {
@@ -60,7 +66,10 @@ function translateLayer<Spec extends ProfileSpec>(
   const devices = Object.entries(body.devices ?? {}).flatMap(([name, given]) => {
     if (!isLxdGeneratedDrive(given))
       return [
-        [name, withKeyErrorPath(['devices', name], () => translateAndCheckDevice(name, given, site, before[name]))] as const,
+        [
+          name,
+          withKeyErrorPath(['devices', name], () => translateAndCheckDevice(name, given, site, before[name])),
+        ] as const,
       ];
     site.note(`device ${name} is left out: every VM gets its agent and its cloud-init data without a device`);
     return [];
@@ -88,7 +97,12 @@ export function translateAndCheckDevice(
   return device;
 }
 
-function checkNetwork(name: string, lan: string | undefined, given: LxdConfigMap, site: TranslationContext): void {
+function checkNetwork(
+  name: string,
+  lan: string | undefined,
+  given: LxdConfigMap,
+  site: TranslationContext,
+): void {
   if (lan !== undefined && site.networks?.has(lan) === false)
     reportMissing(
       site,

@@ -83,11 +83,17 @@ export function translateCommon<Spec extends object>(
   stored: Spec,
   { note }: TranslationContext,
 ): Spec {
-  return withKeyErrorPath(['config'], () => replaceConfig(rules, patchSpec(stored, { description }), config, note));
+  return withKeyErrorPath(['config'], () =>
+    replaceConfig(rules, patchSpec(stored, { description }), config, note),
+  );
 }
 
 /** Returns the key of `body` that a field such as `spec.resources.memory` came from, for a refusal by the API. */
-export function findLxdKeyOfField({ rules }: Pick<LxdForm<never>, 'rules'>, body: LxdBody, field: string): KeyPath {
+export function findLxdKeyOfField(
+  { rules }: Pick<LxdForm<never>, 'rules'>,
+  body: LxdBody,
+  field: string,
+): KeyPath {
   const isWithin = (path: readonly string[] | undefined): boolean =>
     path !== undefined && `${field.replaceAll('[', '.')}.`.startsWith(`spec.${path.join('.')}.`);
   const device = Object.keys(body.devices ?? {}).find((name) => isWithin(['devices', name]));

@@ -27,7 +27,8 @@ export const networkForm: LxdForm<Spec> = {
     const spec = translateCommon(networkRules, { config: shared, description }, stored, site);
     // Without a member, this sets the default `parent`, and refuses the other member-specific keys.
     const given = new Map(own.filter(([, value]) => value !== ''));
-    const whole = given.size === 0 ? spec : withKeyErrorPath(['config'], () => withSettings(spec, given, site.member));
+    const whole =
+      given.size === 0 ? spec : withKeyErrorPath(['config'], () => withSettings(spec, given, site.member));
     return patchSpec(whole, { type: type ?? stored.type });
   },
 };
@@ -59,7 +60,9 @@ function withFittingNames(config: LxdConfigMap, { note }: TranslationContext): L
       'security.acls': acls
         .split(',')
         .map((entry) =>
-          entry.trim().replace(/(?<=^default\/).+|^(?!default\/).*/, (name) => sanitizeName('acl', name, note)),
+          entry
+            .trim()
+            .replace(/(?<=^default\/).+|^(?!default\/).*/, (name) => sanitizeName('acl', name, note)),
         )
         .join(','),
     }),

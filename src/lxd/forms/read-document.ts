@@ -64,7 +64,11 @@ function unwrapList(node: YamlNode): YamlNode {
   throw new DocumentError(items, `expected one object, but the list has ${items.items.length}`);
 }
 
-function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: TranslationContext): ReadDocument<Spec> {
+function readWhole<Spec>(
+  node: MappingNode,
+  expected: DocumentKind<Spec>,
+  site: TranslationContext,
+): ReadDocument<Spec> {
   const fields = new MapFieldReader(node);
   for (const key of ['kind', 'apiVersion'] as const)
     if (fields.has(key) && fields.text(key) !== expected[key])

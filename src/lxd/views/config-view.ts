@@ -53,16 +53,26 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
     (one) =>
       touched.has(String(findRule(rules.keys, one[0])?.path ?? one[0])) && !isRedundantSetting(rules, one),
   );
-  return annotateVerbatimConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
+  return annotateVerbatimConfig(
+    rules,
+    { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) },
+    config,
+  );
 }
 
 /**
  * Records in an annotation how `config` was written, so that `showConfig` returns exactly that for the current spec. A field
  * that `config` lacks, such as a default, is hidden.
  */
-export function annotateVerbatimConfig<T extends Specified>(rules: ConfigRules, object: T, config: LxdConfigMap): T {
+export function annotateVerbatimConfig<T extends Specified>(
+  rules: ConfigRules,
+  object: T,
+  config: LxdConfigMap,
+): T {
   const plain = formatFields(rules, object.spec);
-  const wanted = new Map(Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key)));
+  const wanted = new Map(
+    Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key)),
+  );
   const differing = [...new Set([...plain.keys(), ...wanted.keys()])].filter(
     (key) => plain.get(key) !== wanted.get(key),
   );

@@ -75,7 +75,10 @@ export function findPoolFor(
   return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
 }
 
-export function showProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): ConfigAndDevices {
+export function showProfile(
+  profile: Profile,
+  around: Pick<ReferencedObjects, 'poolsOfVolumes'>,
+): ConfigAndDevices {
   const devices = showDevices(profile, findPoolFor(profile, around));
   return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
 }

@@ -14,7 +14,10 @@ export function shortHashOfField(field: unknown): string {
 }
 
 /** `section` is, for example, `config` or `devices`. Users can edit the annotation, so `written` may have any type. */
-export function readVerbatimValues({ metadata }: Pick<KubernetesObject, 'metadata'>, section: string): VerbatimValues {
+export function readVerbatimValues(
+  { metadata }: Pick<KubernetesObject, 'metadata'>,
+  section: string,
+): VerbatimValues {
   const text = metadata.annotations?.[lxdSpellingsAnnotation];
   const entries = text === undefined ? [] : Object.entries(asObject(asObject(parseJson(text))[section]));
   return new Map(
@@ -23,7 +26,9 @@ export function readVerbatimValues({ metadata }: Pick<KubernetesObject, 'metadat
 }
 
 /** Returns the annotations that a copy of the object inherits. */
-export function pickVerbatimAnnotations({ metadata }: Pick<KubernetesObject, 'metadata'>): Record<string, string> {
+export function pickVerbatimAnnotations({
+  metadata,
+}: Pick<KubernetesObject, 'metadata'>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(([key]) => key === lxdSpellingsAnnotation),
   );

@@ -11,7 +11,12 @@ import type { ApplyDeps } from './apply-objects.ts';
 import { findApprovalHold } from './find-approval-hold.ts';
 import { parseCommit } from './parse-commit.ts';
 import { sourceAnnotationPrefixOf, planCommit } from './plan-commit.ts';
-import type { LastFetchResult, EnforcedCommit, CommitRejection, RepositoryState } from './repository-state.ts';
+import type {
+  LastFetchResult,
+  EnforcedCommit,
+  CommitRejection,
+  RepositoryState,
+} from './repository-state.ts';
 import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
 import { dryRunCommit } from './dry-run-commit.ts';
 

@@ -113,7 +113,11 @@ function describeReady(
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
 }
 
-function describeRefusal({ hold, problems }: CommitRejection, commit: GitCommit, meanwhile: string): ConditionText {
+function describeRefusal(
+  { hold, problems }: CommitRejection,
+  commit: GitCommit,
+  meanwhile: string,
+): ConditionText {
   if (hold === undefined) {
     const message = `${describeCommit(commit)} is refused: ${summarize(problems)}${meanwhile}`;
     return { status: 'False', reason: 'CommitRefused', message, isStalled: true };

@@ -82,7 +82,10 @@ async function applyAndPrune(
   const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
   if (deeds !== '') {
     deps.events.record(repository, 'Normal', 'Applied', `${describeCommit(commit)}: ${deeds}`);
-    deps.logger.info({ repository: sourceAnnotationPrefixOf(repository), commit: commit.id, deeds }, 'applied a commit');
+    deps.logger.info(
+      { repository: sourceAnnotationPrefixOf(repository), commit: commit.id, deeds },
+      'applied a commit',
+    );
   }
   return [...problems, ...pruning.problems];
 }

@@ -104,7 +104,10 @@ export class ErasureGuard {
       return { loss: findLoss(plan), isIncomplete: plan.counts.Refused !== undefined };
     } catch (error) {
       if (!isApiError(error, 'BadRequest', 'InternalError', 'Invalid', 'RequestEntityTooLarge')) throw error;
-      const text = sanitizeAndTruncateLine(`its plan cannot be computed: ${describeError(error)}`, longestLine);
+      const text = sanitizeAndTruncateLine(
+        `its plan cannot be computed: ${describeError(error)}`,
+        longestLine,
+      );
       return { loss: { text }, isIncomplete: true };
     }
   }

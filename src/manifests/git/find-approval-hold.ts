@@ -64,7 +64,11 @@ async function requestPlan(
   const before = parseInventory(
     await clusterApi.get(configMaps, inventoryName(inventoryIdOf(repository)), signal),
   );
-  const pruned = await listObjectsToPrune(accountApi, { repository, kinds, before, after: plan.inventory }, signal);
+  const pruned = await listObjectsToPrune(
+    accountApi,
+    { repository, kinds, before, after: plan.inventory },
+    signal,
+  );
   const sent = plan.objects.filter((planned) => {
     const known = findCachedApplyResult(deps, planned);
     return known === undefined || known.drift !== undefined;

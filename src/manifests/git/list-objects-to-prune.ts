@@ -31,7 +31,13 @@ export function pruneRepository(
   const vanished = listRemovedObjects(before, new Set([...after.values()].flat().map(formatRef)));
   const spares = (live: KubernetesObject): boolean => isExemptFromPruning(repository.spec, live);
   return pruneObjects(
-    { clusterApi, kinds, source: sourceAnnotationPrefixOf(repository), isExemptFromPruning: spares, mayDelete },
+    {
+      clusterApi,
+      kinds,
+      source: sourceAnnotationPrefixOf(repository),
+      isExemptFromPruning: spares,
+      mayDelete,
+    },
     vanished,
     signal,
   );

@@ -37,7 +37,11 @@ export function sourceAnnotationPrefixOf({ metadata: { namespace = '', name } }:
   return `git:${namespace}:${name}`;
 }
 
-export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, known: KindResolver): CommitPlan {
+export function planCommit(
+  repository: Named,
+  { files, isBuilt }: ParsedCommit,
+  known: KindResolver,
+): CommitPlan {
   const { namespace } = repository.metadata;
   const planWith = (kinds: KindResolver) =>
     planDirectory(files, new Map(), (object) => kinds.complete(object, namespace));

@@ -111,7 +111,12 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
         isStalled: true,
       } as const);
   const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
-  return { ready, fields, ...(isSuspended && { drifted: driftUncheckedCondition }), isTroubled: !isSuspended };
+  return {
+    ready,
+    fields,
+    ...(isSuspended && { drifted: driftUncheckedCondition }),
+    isTroubled: !isSuspended,
+  };
 }
 
 /** Writes the status. Returns when to recheck a failure that is not yet reported as `Stalled`. */

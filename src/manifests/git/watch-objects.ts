@@ -69,6 +69,7 @@ export function isUnchangedIgnoringStatus(
 ): boolean {
   if (before === undefined || after === undefined) return before === after;
   return (
-    before.metadata.deletionTimestamp === after.metadata.deletionTimestamp && hasSameDesiredState(before, after)
+    before.metadata.deletionTimestamp === after.metadata.deletionTimestamp &&
+    hasSameDesiredState(before, after)
   );
 }

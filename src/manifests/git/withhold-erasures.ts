@@ -15,7 +15,11 @@ export function withholdErasure(
   const { fetched, fetchesBegun, repository } = state;
   const isKnown = earlier !== undefined && isUnchangedIgnoringStatus(earlier.live, erasure.live);
   const seenAfterFetch = isKnown ? earlier.seenAfterFetch : fetchesBegun;
-  const because = (cause: WithheldErasure['cause']): WithheldErasure => ({ ...erasure, seenAfterFetch, cause });
+  const because = (cause: WithheldErasure['cause']): WithheldErasure => ({
+    ...erasure,
+    seenAfterFetch,
+    cause,
+  });
   const { id } = kept.stored.content.commit;
   if (fetched === undefined || fetched.generation !== repository.metadata.generation)
     return because('awaitsFetch');

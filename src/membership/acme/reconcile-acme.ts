@@ -21,7 +21,12 @@ import { commit } from '../../runtime/commit.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
-import { buildIssuedSecret, ensureAccountKey, certificateSecretRef, readIssuedCertificate } from './acme-secrets.ts';
+import {
+  buildIssuedSecret,
+  ensureAccountKey,
+  certificateSecretRef,
+  readIssuedCertificate,
+} from './acme-secrets.ts';
 import { RateLimitedError } from './open-acme-client.ts';
 import { orderCertificate, type OrderDeps } from './order-certificate.ts';
 

@@ -16,7 +16,12 @@ import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { parseAddress } from '../client/address.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
-import { accountSecretRef, certificateSecretRef, readIssuedCertificate, readThumbprint } from './acme-secrets.ts';
+import {
+  accountSecretRef,
+  certificateSecretRef,
+  readIssuedCertificate,
+  readThumbprint,
+} from './acme-secrets.ts';
 import { createChallengeListener } from './challenge-listener.ts';
 
 export interface ServeAcmeDeps {

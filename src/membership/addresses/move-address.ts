@@ -99,14 +99,21 @@ async function waitForOthers(deps: AddressesDeps, to: string, signal: AbortSigna
  * Asks each other member whether it can reach this one at `to`, and which address it has on record. Members that are
  * offline or too old to answer are left out: they do not block the move, and learn the address when they return.
  */
-async function askOthers({ context, consensus }: AddressesDeps, to: string): Promise<readonly ReachabilityResponse[]> {
+async function askOthers(
+  { context, consensus }: AddressesDeps,
+  to: string,
+): Promise<readonly ReachabilityResponse[]> {
   const { config, identity, logger } = context;
   const content: ReachabilityRequest = { clusterId: config.clusterId, address: to };
   const others = consensus.membership.peers.list().filter(({ id }) => id !== config.id);
   const answers = await Promise.all(
     others.map(async (peer): Promise<readonly ReachabilityResponse[]> => {
       const asked = { address: peer.address, path: reachabilityCheckPath, content };
-      const { code, body, message } = await tryPostToMember(asked, credentialsOf(identity, [peer]), reachLimits);
+      const { code, body, message } = await tryPostToMember(
+        asked,
+        credentialsOf(identity, [peer]),
+        reachLimits,
+      );
       if (code === 200) return [body as unknown as ReachabilityResponse]; // sent by an authenticated member
       logger.debug(
         { member: peer.name, reason: message },

@@ -44,7 +44,8 @@ export function createReachabilityRoute(deps: ReachabilityRouteDeps): ExtraRoute
 
 async function answerReach(deps: ReachabilityRouteDeps, exchange: Exchange): Promise<HttpResponse> {
   const { peers, clusterId, memberName } = deps;
-  const { clusterId: asked, address } = ((await readJsonPostBody(exchange)) ?? {}) as Partial<ReachabilityRequest>; // the fields are checked below
+  const { clusterId: asked, address } = ((await readJsonPostBody(exchange)) ??
+    {}) as Partial<ReachabilityRequest>; // the fields are checked below
   const peer = peers.findByPublicKey(tlsClientKeyHashOf(exchange) ?? '');
   if (peer === undefined) throw apiError('Unauthorized', 'a member certificate is required');
   if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are required');

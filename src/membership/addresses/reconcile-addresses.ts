@@ -69,7 +69,11 @@ async function look(deps: AddressesDeps, at: MemberEndpoints, signal: AbortSigna
   const resolved = await at.resolveNames(addresses);
   const plan = planListeners(requests, { localAddresses, mainAddress: at.listen, resolved });
   // Update the certificate first, so that it is valid for an address by the time clients can connect to it.
-  await ensureCertificateCoversHosts(deps, at, listCertificateHosts(at.config.address, requests, localAddresses));
+  await ensureCertificateCoversHosts(
+    deps,
+    at,
+    listCertificateHosts(at.config.address, requests, localAddresses),
+  );
   const failures = await at.listeners.set(plan.listeners);
   const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
   await report(deps, at, own, [...problems, ...plan.problems, ...failures], signal);

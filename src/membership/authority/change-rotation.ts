@@ -27,7 +27,8 @@ export async function beginRotation(
   return change(
     deps,
     (stored) => {
-      if (!isRotationUnfinished(stored)) return foundNext(deps, stored, endsAt(endsInSeconds ?? defaultEndsInSeconds));
+      if (!isRotationUnfinished(stored))
+        return foundNext(deps, stored, endsAt(endsInSeconds ?? defaultEndsInSeconds));
       if (stored.step === 'Trusted' || stored.step === 'Signing') {
         return endsInSeconds === undefined ? stored : { ...stored, endsAt: endsAt(endsInSeconds) };
       }

@@ -10,7 +10,12 @@ import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import { applyRotationStep, type RotationStepDeps } from './apply-rotation-step.ts';
 import { readRotationFile } from './rotation-file.ts';
-import { isRotationUnfinished, rotationWithoutKeys, type CaRotation, type UnfinishedRotation } from './rotation-record.ts';
+import {
+  isRotationUnfinished,
+  rotationWithoutKeys,
+  type CaRotation,
+  type UnfinishedRotation,
+} from './rotation-record.ts';
 import type { StoredRotation } from './stored-rotation.ts';
 
 export interface FollowRotationDeps extends RotationStepDeps {

@@ -14,7 +14,10 @@ export async function readRotationFile({ exchange }: DataDir): Promise<Unfinishe
   return parseRotation(text, exchange) as UnfinishedRotation; // written by this member
 }
 
-export async function writeRotationFile({ exchange: file }: DataDir, exchange: UnfinishedRotation): Promise<void> {
+export async function writeRotationFile(
+  { exchange: file }: DataDir,
+  exchange: UnfinishedRotation,
+): Promise<void> {
   await replaceFile(file, `${JSON.stringify(exchange)}\n`, 0o600);
 }
 

@@ -2,7 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps, type ConfigMap } from '../../api/builtin.ts';
 import { type Clock, nowLowerBound } from '../../base/clock.ts';
-import { authorityCertificateKey, renewedCaConfigMapRef, readRenewedCaCertificate } from '../client/authority-certificate.ts';
+import {
+  authorityCertificateKey,
+  renewedCaConfigMapRef,
+  readRenewedCaCertificate,
+} from '../client/authority-certificate.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createAuthority, type KeyedCertificate } from '../pki/certificates.ts';
 

@@ -7,7 +7,11 @@ import { signControllerCertificate } from '../pki/certificates.ts';
 import { publicKeyPemOf } from '../pki/keys.ts';
 
 /** Creates the controller certificate if it is missing, as it is on members from the first release. */
-export async function ensureControllerCertificate(dataDir: DataDir, name: string, clock: Clock): Promise<void> {
+export async function ensureControllerCertificate(
+  dataDir: DataDir,
+  name: string,
+  clock: Clock,
+): Promise<void> {
   if (await isAccessible(dataDir.controllerCert)) return;
   const files = [dataDir.clusterCert, dataDir.clusterKey, dataDir.memberKey];
   // `readIdentity` runs next, and reports the missing file.

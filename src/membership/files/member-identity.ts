@@ -2,7 +2,11 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { describeError } from '../../base/describe-error.ts';
 import { readRotationFile } from '../authority/rotation-file.ts';
-import { createCurrentCaHolder, caStateInRotation, type CurrentCaHolder } from '../authority/current-ca-holder.ts';
+import {
+  createCurrentCaHolder,
+  caStateInRotation,
+  type CurrentCaHolder,
+} from '../authority/current-ca-holder.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../runtime/backoff.ts';
@@ -54,7 +58,9 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
       throw new Error(`${clusterKey} is not the key of ${clusterCert}`);
     }
     return {
-      authority: createCurrentCaHolder(isSettled ? { signing: own, shown: own } : caStateInRotation(exchange)),
+      authority: createCurrentCaHolder(
+        isSettled ? { signing: own, shown: own } : caStateInRotation(exchange),
+      ),
       member: { certPem, keyPem },
       controller: { certPem: await read(controllerCert), keyPem },
       publicKeySha256: pinOfKey(certificate.publicKey),

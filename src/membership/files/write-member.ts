@@ -37,7 +37,8 @@ interface AdminKubeconfig {
  */
 export async function writeMember(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
   const { config, authority, member, exchange } = newMember;
-  const trusted = exchange === undefined ? [authority.certPem] : createCurrentCaHolder(caStateInRotation(exchange)).trusted;
+  const trusted =
+    exchange === undefined ? [authority.certPem] : createCurrentCaHolder(caStateInRotation(exchange)).trusted;
   await replaceFile(dataDir.clusterCert, authority.certPem, 0o644);
   await replaceFile(dataDir.clusterKey, authority.keyPem, 0o600);
   if (exchange !== undefined) await writeRotationFile(dataDir, exchange);

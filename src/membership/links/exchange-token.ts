@@ -56,7 +56,10 @@ export async function publishLinkToken(pass: LinkReconcileContext): Promise<Pend
  * Redeems the token in the Secret `name`. Returns undefined once the other cluster has accepted it. Until then, nothing
  * from the token is stored or trusted.
  */
-export async function redeemLinkToken(pass: LinkReconcileContext, name: string): Promise<PendingLink | undefined> {
+export async function redeemLinkToken(
+  pass: LinkReconcileContext,
+  name: string,
+): Promise<PendingLink | undefined> {
   const { clusterApi, signal } = pass;
   const text = readLinkTokenSecret(
     await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal),
@@ -79,7 +82,12 @@ async function activate(pass: LinkReconcileContext, token: LinkToken): Promise<P
   const { serverName, fingerprint, secret } = token;
   const trust = buildPeerLinkTrust(token, buildLinkContext(pass.record()));
   const addresses = acceptsInboundRequests(link) ? ownAddresses : [];
-  const content: RedeemLinkTokenRequest = { secret, type: linkTypeOf(link), serverName: linkServerName(link), addresses };
+  const content: RedeemLinkTokenRequest = {
+    secret,
+    type: linkTypeOf(link),
+    serverName: linkServerName(link),
+    addresses,
+  };
   // Ask in parallel, so that a hung member delays no other. The other cluster accepts repeated requests from the same key.
   const replies = await Promise.all(
     (link.spec.addresses ?? token.addresses).map(async (address) => ({

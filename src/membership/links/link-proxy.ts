@@ -63,7 +63,10 @@ export function createLinkProxy(links: Links, clock: Clock): Disposable & Stream
       const line = lines.get(name) ?? openLine(uid, () => findWay(name, links.find(name)), clock);
       lines.set(name, line);
       const signal = AbortSignal.any([asked.signal, line.revoked.signal]);
-      await proxyToLinkedCluster({ ...asked, signal }, { name, agent: line.agent, preferred: addresses[0] ?? '' });
+      await proxyToLinkedCluster(
+        { ...asked, signal },
+        { name, agent: line.agent, preferred: addresses[0] ?? '' },
+      );
     },
     [Symbol.dispose]() {
       unsubscribe();

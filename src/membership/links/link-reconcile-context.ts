@@ -36,7 +36,10 @@ export interface LinkReconcileContext extends LinkReconcileDeps {
  * Starts a reconcile, and first stores the link's key, so that an interrupted one can be repeated. Returns undefined if a key
  * that the other cluster has pinned is lost: replacing it would issue a new link token that no user requested.
  */
-export async function beginLinkReconcile(link: ClusterLink, deps: LinkReconcileDeps): Promise<LinkReconcileContext | undefined> {
+export async function beginLinkReconcile(
+  link: ClusterLink,
+  deps: LinkReconcileDeps,
+): Promise<LinkReconcileContext | undefined> {
   const { clusterApi, clock, signal } = deps;
   const place = linkRecordSecretName(link.metadata.name);
   let stored = await clusterApi.get(secrets, place, signal);

@@ -19,7 +19,13 @@ import type { LeadershipView } from '../../consensus/store/store.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { isAddressList, isLinkServerName } from '../client/link-token.ts';
 import { readJsonPostBody } from '../member-routes.ts';
-import { linkPath, listOwnAddresses, tokenExpiryMs, type RedeemLinkTokenRequest, type LinkReport } from './link-protocol.ts';
+import {
+  linkPath,
+  listOwnAddresses,
+  tokenExpiryMs,
+  type RedeemLinkTokenRequest,
+  type LinkReport,
+} from './link-protocol.ts';
 import { reportFailoverScope, reportStartableNamespaces } from './report-failover-scope.ts';
 
 export interface LinkRouteDeps {
@@ -41,7 +47,9 @@ export function createLinkRoute(deps: LinkRouteDeps): ExtraRoute {
       const connection = connectionOf(request);
       const { link, record } = deps.links.answering(serverNameOf(connection)) ?? {};
       const pinned = record?.peer?.fingerprint;
-      return pinned !== undefined && pinned === readPeerKeySha256(connection) ? link?.metadata.name : undefined;
+      return pinned !== undefined && pinned === readPeerKeySha256(connection)
+        ? link?.metadata.name
+        : undefined;
     },
     async handle(exchange) {
       const connection = connectionOf(exchange.request);

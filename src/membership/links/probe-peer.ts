@@ -2,7 +2,10 @@ import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { parseFailoverScope } from '../../api/link/failover.ts';
 import type { LinkPeer } from '../../api/link/link-secrets.ts';
 import { buildLinkContext } from '../../apiserver/authn/links.ts';
-import { chooseProbeAddresses, type ProbedRemoteMember } from '../../reconcilers/clusterlink/choose-probe-addresses.ts';
+import {
+  chooseProbeAddresses,
+  type ProbedRemoteMember,
+} from '../../reconcilers/clusterlink/choose-probe-addresses.ts';
 import type { LinkProbe } from '../../reconcilers/clusterlink/link-status.ts';
 import { isAddressList } from '../client/link-token.ts';
 import { requestLinkedMember, type LinkedMemberResponse } from './request-linked-member.ts';

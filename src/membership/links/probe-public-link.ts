@@ -22,7 +22,12 @@ export async function probePublicLink(pass: LinkReconcileContext): Promise<LinkP
   const replies = await Promise.all(
     (link.spec.addresses ?? []).map(async (address) => ({
       address,
-      reply: await requestLinkedMember({ address, path: authorityPath }, buildPublicLinkTrust(site), clock, signal),
+      reply: await requestLinkedMember(
+        { address, path: authorityPath },
+        buildPublicLinkTrust(site),
+        clock,
+        signal,
+      ),
     })),
   );
   const answers = replies.flatMap(({ reply }) => (reply.kind === 'answered' ? [reply] : []));
@@ -39,7 +44,11 @@ export async function probePublicLink(pass: LinkReconcileContext): Promise<LinkP
   };
 }
 
-async function confirm({ link, clock, signal }: LinkReconcileContext): Promise<PendingLink | PublicSiteTrust> {
+async function confirm({
+  link,
+  clock,
+  signal,
+}: LinkReconcileContext): Promise<PendingLink | PublicSiteTrust> {
   const { addresses = [], fingerprint: confirmed } = link.spec;
   if (confirmed !== undefined) {
     const found = await Promise.allSettled(

@@ -40,7 +40,10 @@ const harmless = { 'content-security-policy': 'sandbox', 'x-content-type-options
 const ownSegments = 6;
 
 /** Proxies one request to the other cluster, streaming in both directions. */
-export async function proxyToLinkedCluster(asked: SubresourceRequest, { name, agent, preferred }: ProxyTarget): Promise<void> {
+export async function proxyToLinkedCluster(
+  asked: SubresourceRequest,
+  { name, agent, preferred }: ProxyTarget,
+): Promise<void> {
   const { request: incoming, response, signal, verb } = asked;
   const { method = 'GET', url = '/' } = incoming;
   const upgrade = asUpgrade(response);
@@ -100,8 +103,16 @@ async function passUpgrade(
     throw apiError('ServiceUnavailable', 'the other cluster switched protocols unexpectedly');
   }
   signal.addEventListener('abort', () => socket.destroy(), { once: true });
-  const passed = { connection: 'Upgrade', upgrade: headers.upgrade ?? '', ...proxyResponseHeaders(answer.headers) };
-  await proxyUpgradedConnection(upgrade, { answer: { rawHeaders: Object.entries(passed).flat() }, socket, head });
+  const passed = {
+    connection: 'Upgrade',
+    upgrade: headers.upgrade ?? '',
+    ...proxyResponseHeaders(answer.headers),
+  };
+  await proxyUpgradedConnection(upgrade, {
+    answer: { rawHeaders: Object.entries(passed).flat() },
+    socket,
+    head,
+  });
 }
 
 async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): Promise<void> {
@@ -109,7 +120,10 @@ async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): P
   const { statusCode = 0 } = answer;
   // Do not forward a 401, which the client would take for a rejection of its own credentials.
   if (statusCode === 401) throw apiError('ServiceUnavailable', 'the other cluster does not know this link');
-  response.writeHead(statusCode >= 200 && statusCode < 600 ? statusCode : 502, proxyResponseHeaders(answer.headers));
+  response.writeHead(
+    statusCode >= 200 && statusCode < 600 ? statusCode : 502,
+    proxyResponseHeaders(answer.headers),
+  );
   response.flushHeaders();
   await pipeline(answer, limitTo(isKeptWhole(asked, statusCode) ? maxKeptBytes : Infinity), response, {
     signal,

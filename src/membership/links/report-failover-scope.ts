@@ -45,7 +45,11 @@ export async function reportFailoverScope(
 }
 
 /** On the failover target: returns the namespaces it has not taken over, and the members it would fence before it does. */
-export async function reportStartableNamespaces(api: Reader, link: string, signal: AbortSignal): Promise<FailoverScope> {
+export async function reportStartableNamespaces(
+  api: Reader,
+  link: string,
+  signal: AbortSignal,
+): Promise<FailoverScope> {
   // Read the link before the namespaces, so that a concurrent failover is safe: its fencing either comes later and stops
   // whatever was started, or is over and has already promoted the namespaces.
   const { status } = (await api.get(clusterLinks, { name: link }, signal)) ?? {};

@@ -68,7 +68,9 @@ async function exchange(
     const body = isJsonObject(said) ? said : {};
     if (code === 200) return { kind: 'answered', body, key };
     const message =
-      typeof body['message'] === 'string' ? sanitizeAndTruncateLine(body['message'], maxOutputChars) : `it answers ${code}`;
+      typeof body['message'] === 'string'
+        ? sanitizeAndTruncateLine(body['message'], maxOutputChars)
+        : `it answers ${code}`;
     return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message, isBusy: code === 429 };
   } finally {
     socket.destroy();

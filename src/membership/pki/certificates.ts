@@ -154,7 +154,11 @@ export function signServerCertificate(
  * Creates a self-signed certificate, which proves only possession of the key. A host uses it until the CA has issued it
  * one.
  */
-export async function createSelfSignedCertificate(keyPem: string, commonName: string, nowMs: number): Promise<string> {
+export async function createSelfSignedCertificate(
+  keyPem: string,
+  commonName: string,
+  nowMs: number,
+): Promise<string> {
   const x509 = await loadX509();
   const name = toName([['CN', commonName]]);
   const certificate = await x509.X509CertificateGenerator.create({

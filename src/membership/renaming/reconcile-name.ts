@@ -70,7 +70,11 @@ async function look(deps: NameDeps, changes: ChangeWaiter, signal: AbortSignal):
 /**
  * Checks the member's name after a read barrier, because the local cache may be stale. Returns the name if it has changed.
  */
-async function settle(deps: NameDeps, changes: ChangeWaiter, signal: AbortSignal): Promise<string | undefined> {
+async function settle(
+  deps: NameDeps,
+  changes: ChangeWaiter,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { store, peers, self, clock, logger, stopWork } = deps;
   // Without quorum the name cannot be confirmed, but no decision that depends on names can be made either.
   if (!(await succeedsWithin(clock, barrierLimitMs, (until) => store.readBarrier(until), signal))) {

@@ -20,7 +20,10 @@ export function evaluateMembership(
 }
 
 /** Whether the member's host may be wiped. Never true after a forced removal, which abandons data that only that host has. */
-export function isGracefullyRemoved(id: string, { findTombstone }: Pick<MembershipView, 'findTombstone'>): boolean {
+export function isGracefullyRemoved(
+  id: string,
+  { findTombstone }: Pick<MembershipView, 'findTombstone'>,
+): boolean {
   return findTombstone(id)?.isReleased === true;
 }
 

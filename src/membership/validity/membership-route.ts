@@ -53,7 +53,8 @@ async function reportMembership(deps: MembershipRouteDeps, exchange: Exchange): 
   }
   const view = viewOf(deps);
   const standing = evaluateMembership(asker, view);
-  const release = standing === 'removed' && isGracefullyRemoved(asker.id, view) ? { isReleased: true as const } : {};
+  const release =
+    standing === 'removed' && isGracefullyRemoved(asker.id, view) ? { isReleased: true as const } : {};
   const answer: MembershipAnswer = { clusterId, epoch: epochOf(store), standing, member, ...release };
   return jsonResponse(200, answer);
 }

@@ -188,7 +188,10 @@ export class ControllerForecast implements Disposable {
     }
   }
 
-  #noteEntry({ instance, action, to, message = '', stage, change }: InstancePlanEntry, cause: KubernetesObject): void {
+  #noteEntry(
+    { instance, action, to, message = '', stage, change }: InstancePlanEntry,
+    cause: KubernetesObject,
+  ): void {
     if (stage === 'done' || action === 'Stay') return;
     if (action === 'Start') this.#scenario.note(instance, { type: 'Start', message: 'started' }, cause);
     else if (action !== 'Move') {
@@ -206,7 +209,8 @@ export class ControllerForecast implements Disposable {
     const { member: from = '', move: _begun, ...rest } = instance.status;
     const message = `it moves${live === true ? ' live' : ''} from ${from} to ${to}`;
     this.#scenario.note(instance, { type: 'Move', from, to, message }, cause);
-    if (live !== true && isRunning(instance)) this.#scenario.note(instance, buildRestartEffect('the move'), cause);
+    if (live !== true && isRunning(instance))
+      this.#scenario.note(instance, buildRestartEffect('the move'), cause);
     const status: InstanceStatus = {
       ...rest,
       member: to,

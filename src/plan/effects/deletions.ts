@@ -61,7 +61,11 @@ function collectOwnerless(scenario: Scenario, registry: KindRegistry, resource: 
   }
 }
 
-export function recordDataErasure(scenario: Scenario, deleted: KubernetesObject, cause?: KubernetesObject): void {
+export function recordDataErasure(
+  scenario: Scenario,
+  deleted: KubernetesObject,
+  cause?: KubernetesObject,
+): void {
   const message = describeErasure(deleted);
   if (message === undefined) return;
   if (deleted.kind in snapshotSources) scenario.noteErasure(deleted, message, cause);

@@ -7,7 +7,11 @@ import { hasTunnels } from '../../api/network/network.ts';
 import type { Scenario } from '../scenario.ts';
 
 /** Records what a change of the Cluster's encryption does to the networks that have tunnels. */
-export function forecastEncryptionChange(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
+export function forecastEncryptionChange(
+  scenario: Scenario,
+  after: Cluster,
+  before: Cluster | undefined,
+): void {
   const port = findWireGuardPort(after);
   if (port === findWireGuardPort(before)) return;
   const messages = scenario
@@ -28,5 +32,7 @@ function describeChange(network: Network, wireGuardPort: number | undefined): st
   if (from !== to)
     return `${gap}, and its MTU changes from ${from} to ${to}, which a VM gets at its next start`;
   const isTooLarge = spec.bridge?.mtu !== undefined && status?.wireGuardPort === undefined;
-  return isTooLarge ? `${gap}, and needs ${wireGuardOverheadBytes} more bytes for its bridge.mtu of ${from}` : gap;
+  return isTooLarge
+    ? `${gap}, and needs ${wireGuardOverheadBytes} more bytes for its bridge.mtu of ${from}`
+    : gap;
 }

@@ -36,7 +36,9 @@ function listRebuilt(scenario: Scenario): readonly StoredEntry[] {
   return [...scenario.listTransitions(kinds.images), ...scenario.listTransitions(kinds.profiles)]
     .flatMap(({ after }) => after?.metadata.namespace ?? [])
     .flatMap((namespace) => listEntries(scenario, namespace))
-    .filter((entry) => ['"rebuild', '"Rebuild"', '"moveToPool"'].some((text) => storedBytesInclude(entry, text)));
+    .filter((entry) =>
+      ['"rebuild', '"Rebuild"', '"moveToPool"'].some((text) => storedBytesInclude(entry, text)),
+    );
 }
 
 function listWithOtherDevices(scenario: Scenario): readonly StoredEntry[] {
@@ -57,7 +59,8 @@ function listOnNetworks(scenario: Scenario): readonly StoredEntry[] {
     // A deletion disconnects no instance, and admission already returns a Warning for it.
     if (before === undefined || after === undefined) return [];
     if (isDeepStrictEqual({ ...before.spec, ...irrelevant }, { ...after.spec, ...irrelevant })) return [];
-    const isUser = (entry: StoredEntry): boolean => storedBytesInclude(entry, `"network":"${before.metadata.name}"`);
+    const isUser = (entry: StoredEntry): boolean =>
+      storedBytesInclude(entry, `"network":"${before.metadata.name}"`);
     const ofProfiles = prefixOf(kinds.profiles);
     const using = scenario.store.range(ofProfiles).entries.filter(isUser);
     const namespaces = new Set(using.map(({ key }) => parseKey(key.slice(ofProfiles.length)).namespace));
@@ -85,5 +88,7 @@ function listWithoutGrant(scenario: Scenario): readonly StoredEntry[] {
     )
     .flatMap(({ instances = [] }) => instances);
   if (named.length === 0) return [];
-  return listEntries(scenario).filter(({ key }) => entriesMatchInstance(named, parseKey(key.slice(prefix.length))));
+  return listEntries(scenario).filter(({ key }) =>
+    entriesMatchInstance(named, parseKey(key.slice(prefix.length))),
+  );
 }

@@ -68,7 +68,9 @@ function followHost(
     noteEffect(scenario, instance, effect, source);
   }
   const cause = set ?? (isWritten ? undefined : pickCause(settings));
-  const effects = forecastInstanceChange(before, after).map((one) => (set === undefined ? one : asRolledOut(one)));
+  const effects = forecastInstanceChange(before, after).map((one) =>
+    set === undefined ? one : asRolledOut(one),
+  );
   for (const effect of effects) noteEffect(scenario, instance, effect, cause);
   noteAwaitedNetworks(scenario, after);
   // A guest that boots again requests its addresses again.

@@ -35,7 +35,11 @@ export function forecastInstanceChange(before: HostInstanceView, after: HostInst
     ...listRunChanges(before, after),
     erasure,
     poolMove,
-    staysUp ? (reason === undefined ? findPendingRestart(before, after) : buildRestartEffect(reason)) : undefined,
+    staysUp
+      ? reason === undefined
+        ? findPendingRestart(before, after)
+        : buildRestartEffect(reason)
+      : undefined,
     findNicProblem(after, before) ??
       (findHostProblem(before) === undefined ? findHostProblem(after) : undefined),
   ].filter((effect) => effect !== undefined);
@@ -129,7 +133,10 @@ function findPendingRestart(before: HostInstanceView, after: HostInstanceView): 
   return { type: 'NeedsRestart', message: `takes effect at the next start: ${atNextStart.join(', ')}` };
 }
 
-function compareSpecs(before: HostInstanceView, after: HostInstanceView): ReturnType<typeof findChanges> | undefined {
+function compareSpecs(
+  before: HostInstanceView,
+  after: HostInstanceView,
+): ReturnType<typeof findChanges> | undefined {
   const build = ({ instance, parts }: HostInstanceView): RuntimeSpec | undefined =>
     parts && buildSpec({ stored: instance, hostName: '', rootfs: '', parts });
   const runsWith = build(before);

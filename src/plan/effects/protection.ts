@@ -57,7 +57,8 @@ export function forecastProtectionLoss(scenario: Scenario): void {
 /** Rules out the common writes, because `forecastHealingChanges` needs the controllers' view of the whole cluster. */
 export function mayWeakenHealing(scenario: Scenario): boolean {
   const view = scenario.viewAfter();
-  const listVolumes = (one: Instance | undefined) => (one ? volumesOf(expandProfilesInView(view, one).devices) : []);
+  const listVolumes = (one: Instance | undefined) =>
+    one ? volumesOf(expandProfilesInView(view, one).devices) : [];
   const isRelevant =
     scenario
       .listTransitions(instances)
@@ -96,7 +97,10 @@ export function forecastHealingChanges(scenario: Scenario, world: World, clock: 
     const healable = isTrue(instance.status, healableCondition)
       ? failure.evaluateHealable(instance)
       : undefined;
-    if (shared !== undefined && findCondition(instance.status, standbyFreshCondition)?.reason !== 'Incomplete')
+    if (
+      shared !== undefined &&
+      findCondition(instance.status, standbyFreshCondition)?.reason !== 'Incomplete'
+    )
       noteRisk(scenario, instance, describeSharing(instance, shared.metadata.name));
     else if (healable?.status === 'False')
       noteRisk(scenario, instance, `it can no longer be healed: ${healable.message}`);

@@ -19,7 +19,11 @@ import type { Scenario } from '../scenario.ts';
 import { recordDataErasure } from './deletions.ts';
 import type { InPlaceUpdates } from './hosts.ts';
 import { isRunning, buildRestartEffect } from './instance-effects.ts';
-import { createMissingReplicas, listSetsWithChangedQuota, type SendAsController } from './refused-replicas.ts';
+import {
+  createMissingReplicas,
+  listSetsWithChangedQuota,
+  type SendAsController,
+} from './refused-replicas.ts';
 
 // The number of replicas is limited, because each is an object in the plan's memory.
 const maxReplicas = 10_000;
@@ -99,7 +103,10 @@ function listOwned({ store }: Scenario, set: InstanceSet): readonly Instance[] {
   const { namespace = '', name, uid = '' } = set.metadata;
   return store
     .range(`${prefixOf(instances)}${namespace}/`)
-    .entries.filter((entry) => storedBytesInclude(entry, uid) || storedBytesInclude(entry, `"${instanceSetLabel}":"${name}"`))
+    .entries.filter(
+      (entry) =>
+        storedBytesInclude(entry, uid) || storedBytesInclude(entry, `"${instanceSetLabel}":"${name}"`),
+    )
     .map(({ value }) => decodeStoredJson(value) as Instance) // validated when written
     .map((instance) => asAdoptedReplica(set, instance) ?? instance)
     .filter((instance) => findOwningSet(instance)?.uid === uid && !isDeleting(instance.metadata));

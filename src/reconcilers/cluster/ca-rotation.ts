@@ -28,7 +28,11 @@ export interface CaRotationDeps {
   /** Returns undefined if the CA has never been rotated. */
   readonly exchange: () => PublicRotationState | undefined;
   /** Does nothing if the rotation has changed since `from`. */
-  readonly advanceRotation: (from: PublicRotationState, move: NextRotationAction, signal: AbortSignal) => Promise<void>;
+  readonly advanceRotation: (
+    from: PublicRotationState,
+    move: NextRotationAction,
+    signal: AbortSignal,
+  ) => Promise<void>;
   readonly nowMs: () => number;
 }
 

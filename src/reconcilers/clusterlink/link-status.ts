@@ -24,7 +24,8 @@ export interface LinkProbe {
 }
 
 /** The result of checking a link once. An inbound link probes nothing, and is `accepted`. */
-export type LinkCheckResult = LinkProbe | PendingLink | { readonly kind: 'accepted'; readonly fingerprint: string };
+export type LinkCheckResult =
+  LinkProbe | PendingLink | { readonly kind: 'accepted'; readonly fingerprint: string };
 
 export interface LinkStatusReport {
   readonly status: Status;

@@ -31,7 +31,9 @@ export const testFenceDeviceStep: Step<Draft<FenceDevice>, TestFenceDeviceDeps> 
     const { getLink, readPower } = deps;
     const { remote, member = remote?.member ?? '' } = device.spec;
     const isAlive = (): boolean =>
-      remote === undefined ? deps.isAlive(member) : listActiveLinkMembers(getLink(remote.cluster)).includes(member);
+      remote === undefined
+        ? deps.isAlive(member)
+        : listActiveLinkMembers(getLink(remote.cluster)).includes(member);
     const missing = findMisconfigured(device, deps);
     if (missing !== undefined) return missing;
     const untried = isConfirmed(device)

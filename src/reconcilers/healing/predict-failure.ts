@@ -89,7 +89,10 @@ export function predictFailure(lost: readonly string[], deps: FailureDeps): Fail
 }
 
 /** Returns why the failure would lose the quorum, if so. Unlike an evacuated member, a failed one cannot hand over its vote. */
-export function findQuorumLossReason(lost: readonly string[], members: readonly Member[]): string | undefined {
+export function findQuorumLossReason(
+  lost: readonly string[],
+  members: readonly Member[],
+): string | undefined {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const online = voters.filter(
     ({ metadata, status }) => !lost.includes(metadata.name) && isTrue(status, 'Online'),
@@ -130,10 +133,12 @@ function findCommonObstacle(
 
 /** Sorts instances as the healing controller does, because the order decides which one gets the last capacity. */
 function orderLikeHealer(instances: readonly Instance[], { bootOf, evaluateHealable }: FailureDeps) {
-  const cases = sortByPriority(sortPendingInstances(instances), (one) => bootOf(one).priority).map((instance) => ({
-    instance,
-    healable: evaluateHealable(instance),
-  }));
+  const cases = sortByPriority(sortPendingInstances(instances), (one) => bootOf(one).priority).map(
+    (instance) => ({
+      instance,
+      healable: evaluateHealable(instance),
+    }),
+  );
   const { healed = [], others = [] } = Object.groupBy(cases, ({ healable }) =>
     healable ? 'healed' : 'others',
   );

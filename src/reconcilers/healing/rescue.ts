@@ -32,7 +32,9 @@ export function findHealingTarget(
     const back = ask('Source', move?.from);
     if (back.kind === 'found' || healable?.reason === 'Moving') return back;
   }
-  return healable?.reason === 'HasStandby' ? ask('Standby', locateStandbyCopy(standby)?.member) : ask('Image');
+  return healable?.reason === 'HasStandby'
+    ? ask('Standby', locateStandbyCopy(standby)?.member)
+    : ask('Image');
 }
 
 /** Assigns the instance to another member. Returns the message for users. */

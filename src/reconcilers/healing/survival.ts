@@ -34,7 +34,11 @@ export function listFailureScenarios(members: readonly Member[]): readonly Failu
   const domains = Map.groupBy(members, ({ spec }) => memberSettings(spec).failureDomain);
   return [
     ...namesOf(members).map((name): FailureScenario => ({ scope: 'Member', name, members: [name] })),
-    ...[...domains].map(([name, own]): FailureScenario => ({ scope: 'FailureDomain', name, members: namesOf(own) })),
+    ...[...domains].map(([name, own]): FailureScenario => ({
+      scope: 'FailureDomain',
+      name,
+      members: namesOf(own),
+    })),
   ];
 }
 
@@ -94,7 +98,11 @@ export async function evaluateSurvival(
 }
 
 /** Whether the failure could affect any workload. A cheap check that avoids simulating the placement of a member's instances. */
-function mayAffect({ members: lost }: FailureScenario, workloads: readonly Workload[], deps: FailureDeps): boolean {
+function mayAffect(
+  { members: lost }: FailureScenario,
+  workloads: readonly Workload[],
+  deps: FailureDeps,
+): boolean {
   if (workloads.length === 0) return false;
   const members = deps.listMembers();
   const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);

@@ -63,7 +63,11 @@ function keptMembers(
   draft: Draft<Image>,
   { hasMember, isWitness, listOnlineMembers, listUsingMembers }: ReplicasDeps,
 ): readonly string[] {
-  const names = [...membersWithImage(draft), importingMemberOf(draft) ?? '', ...(draft.status.wantedMembers ?? [])];
+  const names = [
+    ...membersWithImage(draft),
+    importingMemberOf(draft) ?? '',
+    ...(draft.status.wantedMembers ?? []),
+  ];
   const isHost = (name: string): boolean => isWitness?.(name) !== true;
   // A member that has become a witness keeps its copy while no online host has one, or it is the source of updates.
   const isIrreplaceable = (name: string): boolean =>

@@ -41,7 +41,9 @@ export function endExpiredClaims(instance: Instance, deps: ClaimHolderDeps): Ins
   if (move === undefined || isHandedOver(move)) return status;
 
   const waitedMs =
-    isMoveWaitingForClaim(move) && move.reason !== 'Requested' ? deps.nowMs() - Date.parse(move.startedAt ?? '') : 0;
+    isMoveWaitingForClaim(move) && move.reason !== 'Requested'
+      ? deps.nowMs() - Date.parse(move.startedAt ?? '')
+      : 0;
   const fail = (message: string): void =>
     endMove({ ...instance, status }, move, { result: 'Failed', message }, deps);
   if (waitedMs > maxQueuedMs)

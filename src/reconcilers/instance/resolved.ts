@@ -2,9 +2,17 @@ import { membersWithImage } from '../../api/image/image-source.ts';
 import { findConfigProblems, instanceConfigPrefixes } from '../../api/instance/config-keys.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType, instanceProfiles, instanceType } from '../../api/defaults.ts';
-import { expandInstance, expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
+import {
+  expandInstance,
+  expandWithExistingProfiles,
+  type ExpandedInstance,
+} from '../../api/instance/expand-instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { listDeniedHostAccess, describeDeniedHostAccess, type HostAccess } from '../../api/instance/host-access.ts';
+import {
+  listDeniedHostAccess,
+  describeDeniedHostAccess,
+  type HostAccess,
+} from '../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';

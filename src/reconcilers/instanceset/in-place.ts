@@ -10,8 +10,20 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { isDeleting } from '../finalizers.ts';
-import { chooseReplicasToDisrupt, hasDurationElapsed, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
-import { findNotReadyReason, isAvailable, isDownForExternalReason, isStopped, findOtherDisruptionClaim } from './replica-state.ts';
+import {
+  chooseReplicasToDisrupt,
+  hasDurationElapsed,
+  listNames,
+  waitForBusyReplicas,
+  listClaimedReplicas,
+} from './pace.ts';
+import {
+  findNotReadyReason,
+  isAvailable,
+  isDownForExternalReason,
+  isStopped,
+  findOtherDisruptionClaim,
+} from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   buildSnapshot,
@@ -25,7 +37,13 @@ import {
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import {
+  timedRecheckMs,
+  waitingOutcome,
+  type RolloutStep,
+  type RolloutInput,
+  type Write,
+} from './rollout-step.ts';
 
 interface ReplicaStep {
   readonly replica: Instance;
@@ -104,7 +122,10 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
     writes: steps.flatMap(({ write }) => write ?? []),
     outcome:
       activity === undefined
-        ? (waitForBusyReplicas(situation, [...busy.map(({ replica }) => replica), ...listClaimedReplicas(queued)]) ?? updating)
+        ? (waitForBusyReplicas(situation, [
+            ...busy.map(({ replica }) => replica),
+            ...listClaimedReplicas(queued),
+          ]) ?? updating)
         : updating,
     rollout: isDone ? undefined : { ...rollout, replicas },
   };
@@ -201,7 +222,11 @@ function followChange(situation: RolloutInput, replica: Instance, record: Replic
     replica,
     // A new replica that cannot be placed has never run, so it does not justify a rollback that discards the other
     // replicas' data.
-    record: trackDeadline(situation, unready, !isDownForExternalReason(replica) && findPlacementFailure(replica) === undefined),
+    record: trackDeadline(
+      situation,
+      unready,
+      !isDownForExternalReason(replica) && findPlacementFailure(replica) === undefined,
+    ),
     activity: `${record.name} is not ready: ${obstacle}`,
     write: planNeededRestart(situation, replica),
   };

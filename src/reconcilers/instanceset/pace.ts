@@ -14,7 +14,9 @@ type Moment = Pick<RolloutInput, 'nowMs' | 'set' | 'settings'>;
 
 /** Whether the replica has been available for at least `minReadySeconds`. */
 export function hasMetMinReadySeconds({ set, settings, nowMs }: Moment, replica: Instance): boolean {
-  return isAvailable(set, replica) && hasDurationElapsed(readReadyChange(replica), settings.minReadyMs, nowMs);
+  return (
+    isAvailable(set, replica) && hasDurationElapsed(readReadyChange(replica), settings.minReadyMs, nowMs)
+  );
 }
 
 /**
@@ -77,7 +79,9 @@ function waitForReady({ set, settings, nowMs }: Moment, replica: Instance): Outc
   if (isTrue(status, 'Stalled')) return blocked('InstanceStalled', message, true);
   const isRolling = set.status?.stableHash !== hashTemplate(set);
   const isLate =
-    isRolling && ready?.status !== 'True' && hasDurationElapsed(readReadyChange(replica), settings.deadlineMs, nowMs);
+    isRolling &&
+    ready?.status !== 'True' &&
+    hasDurationElapsed(readReadyChange(replica), settings.deadlineMs, nowMs);
   return isLate ? blocked('ProgressDeadlineExceeded', message, true) : waitingOutcome('Waiting', message);
 }
 

@@ -5,7 +5,13 @@ import { hasRolloutFailed } from '../../api/instance/rollout.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Outcome } from '../step.ts';
 import { beginRollout, planInPlace } from './in-place.ts';
-import { chooseReplicasToDisrupt, hasMetMinReadySeconds, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
+import {
+  chooseReplicasToDisrupt,
+  hasMetMinReadySeconds,
+  listNames,
+  waitForBusyReplicas,
+  listClaimedReplicas,
+} from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';

@@ -63,7 +63,12 @@ export function isDownForExternalReason(replica: Instance): boolean {
   const isKeptDown = reason === 'MemberOffline' || reason === 'WaitingForDependency';
   // The shutdown before a restart runs with the replica's former spec, and has its own timeout.
   const isShuttingDown = status?.operation?.action === 'Restart' && status.state === 'Stopping';
-  return isKeptDown || isShuttingDown || mustStayStopped(replica) || findOtherDisruptionClaim(replica) !== undefined;
+  return (
+    isKeptDown ||
+    isShuttingDown ||
+    mustStayStopped(replica) ||
+    findOtherDisruptionClaim(replica) !== undefined
+  );
 }
 
 /** Returns the disruption, such as a move, that has claimed the replica. Ignores restarts, which the rollout itself causes. */

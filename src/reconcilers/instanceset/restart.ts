@@ -6,7 +6,13 @@ import { findSpecRejection } from '../../api/instance/instance-progress.ts';
 import { instanceSetLabel, restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { blocked, settled } from '../step.ts';
-import { chooseReplicasToDisrupt, hasMetMinReadySeconds, listNames, waitForBusyReplicas, listClaimedReplicas } from './pace.ts';
+import {
+  chooseReplicasToDisrupt,
+  hasMetMinReadySeconds,
+  listNames,
+  waitForBusyReplicas,
+  listClaimedReplicas,
+} from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { shouldServe, needsRestart, withAnnotations } from './replica-state.ts';
 import { waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
@@ -56,7 +62,9 @@ export function planRestarts(situation: RolloutInput): RolloutStep {
     (one) =>
       isRestartDue(set.spec.restartedAt, one) && (!shouldServe(one) || find(one)?.status?.applied === true),
   );
-  const busy = kept.filter((one) => underway.has(one) || (!candidates.has(one) && !hasMetMinReadySeconds(situation, one)));
+  const busy = kept.filter(
+    (one) => underway.has(one) || (!candidates.has(one) && !hasMetMinReadySeconds(situation, one)),
+  );
   const next = chooseReplicasToDisrupt(situation, [...candidates], busy.length);
   const writes = [
     ...done.map((before): Write => ({
@@ -76,5 +84,8 @@ export function planRestarts(situation: RolloutInput): RolloutStep {
   const restarting = [...underway, ...next];
   if (restarting.length > 0)
     return { writes, outcome: waitingOutcome('Restarting', `restarting ${listNames(restarting)}`) };
-  return { writes, outcome: waitForBusyReplicas(situation, [...busy, ...listClaimedReplicas(candidates)]) ?? settled };
+  return {
+    writes,
+    outcome: waitForBusyReplicas(situation, [...busy, ...listClaimedReplicas(candidates)]) ?? settled,
+  };
 }

@@ -9,7 +9,13 @@ import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { findPendingDiskRequests, readDiskID } from '../../api/storage/disk-requests.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { isDeleting } from '../finalizers.ts';
-import { findNotReadyReason, isDownForExternalReason, isServing, needsRestart, findOtherDisruptionClaim } from './replica-state.ts';
+import {
+  findNotReadyReason,
+  isDownForExternalReason,
+  isServing,
+  needsRestart,
+  findOtherDisruptionClaim,
+} from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   findSnapshot,
@@ -21,7 +27,13 @@ import {
   type ReplicaRecord,
   type Rollout,
 } from './rollout-record.ts';
-import { timedRecheckMs, waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import {
+  timedRecheckMs,
+  waitingOutcome,
+  type RolloutStep,
+  type RolloutInput,
+  type Write,
+} from './rollout-step.ts';
 
 interface Recorded {
   readonly replica: Instance;
@@ -53,7 +65,9 @@ export function planRollback(situation: RolloutInput, rollout: Rollout): Rollout
   const reverted = recorded
     .filter(({ replica }) => !isChangedByRollout(rollout, replica))
     .map((one) => followRevert(situation, rollout, one));
-  const down = changed.filter(({ replica }) => !isServing(replica) || findNotReadyReason(replica) !== undefined);
+  const down = changed.filter(
+    ({ replica }) => !isServing(replica) || findNotReadyReason(replica) !== undefined,
+  );
   const up = changed.filter((one) => !down.includes(one));
   const slots = Math.max(
     settings.maxUnavailable - down.length - reverted.filter(({ activity }) => activity !== undefined).length,
@@ -113,7 +127,11 @@ function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record
   if (hasVolumes(snapshot))
     return {
       ...step,
-      write: { verb: 'update', before: replica, object: markChangedByRollout(object, markRestoring(rollout)) },
+      write: {
+        verb: 'update',
+        before: replica,
+        object: markChangedByRollout(object, markRestoring(rollout)),
+      },
     };
   const restore = { snapshot: snapshot.metadata.name, request: rollout.id };
   return {
@@ -176,7 +194,8 @@ function followRevert(situation: RolloutInput, rollout: Rollout, { replica, reco
     });
   }
   // A replica that was not ready before the change is not expected to be ready now.
-  const obstacle = record.wasReady === true || needsRestart(replica) ? findNotReadyReason(replica) : undefined;
+  const obstacle =
+    record.wasReady === true || needsRestart(replica) ? findNotReadyReason(replica) : undefined;
   if (obstacle === undefined) return { replica, record: trackDeadline(situation, record, false) };
   return wait(`${record.name} is not ready: ${obstacle}`, true, planNeededRestart(situation, replica));
 }

@@ -12,7 +12,11 @@ export type RolloutManagedObject = Instance | Operation | Snapshot | StorageVolu
 /** Each write can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
 export type Write =
   /** A conditional deletion fails if the object has changed, as when another disruption has claimed it. */
-  | { readonly verb: 'create' | 'delete'; readonly object: RolloutManagedObject; readonly isConditional?: true }
+  | {
+      readonly verb: 'create' | 'delete';
+      readonly object: RolloutManagedObject;
+      readonly isConditional?: true;
+    }
   | { readonly verb: 'update'; readonly before: RolloutManagedObject; readonly object: RolloutManagedObject };
 
 /** The cached objects in the set's namespace. */

@@ -3,7 +3,11 @@ import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { Devices } from '../instance/devices.ts';
 
 /** Returns why an instance must not be moved automatically, or undefined if it may be. */
-export function findAutoMoveBlocker({ spec }: Instance, mode: EvacuationMode, devices: Devices): string | undefined {
+export function findAutoMoveBlocker(
+  { spec }: Instance,
+  mode: EvacuationMode,
+  devices: Devices,
+): string | undefined {
   if (isStopMode(mode)) return `its evacuation mode is ${mode}`;
   const local = mode === 'auto' ? [...devices].find(([, device]) => !isPortable(device, spec)) : undefined;
   return local && `its device ${local[0]} is local to the member`;

@@ -1,7 +1,12 @@
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { describeClaim, findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
-import { isCordoned, isStoppedByEvacuation, readEvacuationRecord, type EvacuationMode } from '../../api/placement/evacuation.ts';
+import {
+  isCordoned,
+  isStoppedByEvacuation,
+  readEvacuationRecord,
+  type EvacuationMode,
+} from '../../api/placement/evacuation.ts';
 import { describeMove, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { isOnline } from '../member/availability.ts';
 import type { PlacementResult } from '../placement/place.ts';

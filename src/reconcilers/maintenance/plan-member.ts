@@ -12,7 +12,12 @@ import { isDeleting } from '../finalizers.ts';
 import { findMovingForwardTarget } from './find-moving-forward-target.ts';
 import { isStopMode } from './find-auto-move-blocker.ts';
 import { followMove, mustAvoidMember, planInstanceEvacuation } from './leave.ts';
-import { PassReservations, type InstancePlanEntry, type MaintenanceDeps, type EarlierDecisions } from './plan.ts';
+import {
+  PassReservations,
+  type InstancePlanEntry,
+  type MaintenanceDeps,
+  type EarlierDecisions,
+} from './plan.ts';
 import { planReturn } from './return.ts';
 import { planStrandedVolumeMove } from './stranded.ts';
 
@@ -48,12 +53,18 @@ export function planMember(
     planInstance(instance, member, deps, { planned: round.planned, isFull: true })?.change !== undefined;
   const admit = (entry: InstancePlanEntry): InstancePlanEntry => {
     const { instance, to } = entry;
-    const defer = (message: string): InstancePlanEntry => ({ ...entry, stage: 'waiting', change: undefined, message });
+    const defer = (message: string): InstancePlanEntry => ({
+      ...entry,
+      stage: 'waiting',
+      change: undefined,
+      message,
+    });
     if (to !== undefined) round.planned.set(keyOf(instance), to);
     const first = findPredecessor(entry, { concerned, decided, isToStop }, deps);
     if (first !== undefined) return defer(`waiting for ${first.metadata.name}, in boot order`);
     const isUrgent = member.spec.evacuation?.ignoreBudgets === true;
-    const peerWait = isUrgent || to === undefined ? undefined : findMovingForwardTarget(instance, round.begun, deps);
+    const peerWait =
+      isUrgent || to === undefined ? undefined : findMovingForwardTarget(instance, round.begun, deps);
     if (peerWait !== undefined) return defer(peerWait);
     const spent = isUrgent ? undefined : round.charge(instance);
     if (spent !== undefined) return defer(`waiting for disruption budget ${spent}`);
@@ -94,7 +105,8 @@ function planInstance(
   const move = findActiveMove(instance);
   if (move !== undefined && !isOverruled(move, instance, member)) return followMove(instance, move);
   const isHere = instance.status?.member === member.metadata.name;
-  if (mustAvoidMember(instance, member)) return isHere ? planInstanceEvacuation(instance, member, deps, turn) : undefined;
+  if (mustAvoidMember(instance, member))
+    return isHere ? planInstanceEvacuation(instance, member, deps, turn) : undefined;
   // An instance that stayed on the member is released by `planRelease`.
   return isHere ? { instance, action: 'Start', stage: 'underWay' } : planReturn(instance, member, deps, turn);
 }
@@ -105,7 +117,9 @@ function planInstance(
  */
 function isOverruled({ from }: Move, instance: Instance, member: Member): boolean {
   return (
-    from === member.metadata.name && mustAvoidMember(instance, member) && isStopMode(member.spec.evacuation?.mode)
+    from === member.metadata.name &&
+    mustAvoidMember(instance, member) &&
+    isStopMode(member.spec.evacuation?.mode)
   );
 }
 
@@ -117,7 +131,8 @@ function leavesByItself(instance: Instance): boolean {
 function isConcerned(instance: Instance, member: Member): boolean {
   const { evacuation, member: host, move } = instance.status ?? {};
   const { name } = member.metadata;
-  if (mustAvoidMember(instance, member)) return host === name ? !leavesByItself(instance) : move?.from === name;
+  if (mustAvoidMember(instance, member))
+    return host === name ? !leavesByItself(instance) : move?.from === name;
   return evacuation?.from === name && (move === undefined || move.to === name || move.from === name);
 }
 
@@ -138,6 +153,8 @@ function findPredecessor(
   const moving = decided.filter((entry) => entry.action === 'Move').map((entry) => entry.instance);
   return (
     moving.find((other) => bootsBefore(other, instance, bootOf)) ??
-    concerned.find((other) => bootsBefore(other, instance, bootOf) && isWithinBootDelay(other, bootOf, nowMs()))
+    concerned.find(
+      (other) => bootsBefore(other, instance, bootOf) && isWithinBootDelay(other, bootOf, nowMs()),
+    )
   );
 }

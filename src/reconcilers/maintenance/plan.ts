@@ -52,7 +52,12 @@ export interface EarlierDecisions {
   readonly isFull: boolean;
 }
 
-export function describeEntry({ instance, action, to, message }: InstancePlanEntry): MemberStatusEvacuationInstance {
+export function describeEntry({
+  instance,
+  action,
+  to,
+  message,
+}: InstancePlanEntry): MemberStatusEvacuationInstance {
   return {
     name: keyOf(instance),
     action,
@@ -80,7 +85,8 @@ export class PassReservations {
     const margins = this.#deps.budgetsIn(namespace).flatMap((budget) => {
       const cost = findDisruptionCost(budget, instance);
       if (cost === undefined) return [];
-      const margin = this.#margins.get(budget) ?? computeBudgetMargin(budget, this.#deps.instancesIn(namespace));
+      const margin =
+        this.#margins.get(budget) ?? computeBudgetMargin(budget, this.#deps.instancesIn(namespace));
       this.#margins.set(budget, margin);
       return { budget, left: margin - cost };
     });

@@ -43,7 +43,10 @@ const nominalCopyBytes = 10 * 2 ** 30;
 const looksMax = 200;
 
 /** Plans one round of moves, from the most loaded members first. Each move narrows a difference, so the rounds converge. */
-export function planRebalance(deps: RebalanceDeps, round = new PassReservations(deps)): readonly InstancePlanEntry[] {
+export function planRebalance(
+  deps: RebalanceDeps,
+  round = new PassReservations(deps),
+): readonly InstancePlanEntry[] {
   const loads = measureLoads(deps);
   const { maxMoves, minimumGainPercent, thresholdPercent } = deps.rebalancing();
   const lowestPercent = loads.at(-1)?.percent ?? 0;

@@ -1,7 +1,12 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { findActiveMove, describeClaim, findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
+import {
+  findActiveMove,
+  describeClaim,
+  findDisruptionClaim,
+  claimRemovesInstance,
+} from '../../api/instance/claim.ts';
 import { evacuatedReason, isCordoned, isHeldForEvacuation } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { isMemberRequested } from '../instance/desired-member.ts';

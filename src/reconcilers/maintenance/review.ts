@@ -19,7 +19,13 @@ import { planMember } from './plan-member.ts';
 import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
-import { type FailureScenario, type Workload, mustSurviveScenario, findSurvivalProblem, listFailureScenarios } from '../healing/survival.ts';
+import {
+  type FailureScenario,
+  type Workload,
+  mustSurviveScenario,
+  findSurvivalProblem,
+  listFailureScenarios,
+} from '../healing/survival.ts';
 
 export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly removal: RemovalFacts;
@@ -81,7 +87,9 @@ function reviewMember(
 ): Plan | undefined {
   if (action === 'Fail') {
     const [scope, wanted] = failureDomain === undefined ? ['Member', name] : ['FailureDomain', failureDomain];
-    const loss = listFailureScenarios(deps.listMembers()).find((one) => one.scope === scope && one.name === wanted);
+    const loss = listFailureScenarios(deps.listMembers()).find(
+      (one) => one.scope === scope && one.name === wanted,
+    );
     return loss && reviewFailure(loss, deps);
   }
   const member = deps.getMember(name);
@@ -89,7 +97,9 @@ function reviewMember(
   if (action === 'Remove') return reviewRemoval(name, deps.removal);
   const evacuated = action === 'Evacuate';
   const supposed = { ...member, spec: { ...member.spec, evacuated, evacuation: { mode } } };
-  const entries = deps.supposing(supposed, () => planMember(supposed, deps, new PassReservations(deps), shownMax));
+  const entries = deps.supposing(supposed, () =>
+    planMember(supposed, deps, new PassReservations(deps), shownMax),
+  );
   return {
     instances: entries.map((entry) =>
       describeEntry({ ...entry, message: describeOutage(entry, deps) ?? entry.message }),
@@ -100,7 +110,10 @@ function reviewMember(
   };
 }
 
-function describeOutage({ action, instance, message }: InstancePlanEntry, deps: ReviewDeps): string | undefined {
+function describeOutage(
+  { action, instance, message }: InstancePlanEntry,
+  deps: ReviewDeps,
+): string | undefined {
   const blocker = action !== 'Stay' && shouldRun(instance) ? deps.startBlockerOf(instance) : undefined;
   return blocker && [`it would stay down once it stops: ${blocker.message}`, message ?? []].flat().join('; ');
 }

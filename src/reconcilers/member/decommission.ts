@@ -3,7 +3,12 @@ import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { isOnline } from './availability.ts';
-import { findQuorumRemovalBlocker, findDrainObstacle, type MemberFinalizerDeps, type RemovalDeps } from './removal.ts';
+import {
+  findQuorumRemovalBlocker,
+  findDrainObstacle,
+  type MemberFinalizerDeps,
+  type RemovalDeps,
+} from './removal.ts';
 
 export interface DecommissionDeps extends MemberFinalizerDeps, RemovalDeps {
   /**
@@ -22,7 +27,8 @@ export const decommission: Step<Draft<Member>, DecommissionDeps> = {
     const isForced = isForceRemoved(metadata);
     if (!isForced && isOnline(draft) && status.state !== 'Evacuated') return settled;
     const { name } = metadata;
-    const refusal = findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
+    const refusal =
+      findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
     if (refusal !== undefined) return refusal;
     await deps.dropCloudEntries(name, signal);
     await deps.deleteCephDisks(name, signal);

@@ -84,7 +84,8 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isForceRemoved(metadata);
   // Checked first, so that a refused removal has deleted nothing.
-  const refusal = findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
+  const refusal =
+    findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
   if (refusal !== undefined) return refusal;
   if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
   else await deps.deleteCephDisks(name, signal);

@@ -1,6 +1,11 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusLastMove } from '../../api/generated/instance.ts';
-import { liveMoveArrivingReason, moveIncludesVolume, isHandedOver, type Move } from '../../api/placement/move.ts';
+import {
+  liveMoveArrivingReason,
+  moveIncludesVolume,
+  isHandedOver,
+  type Move,
+} from '../../api/placement/move.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Draft } from '../draft.ts';
 import { isMemberRequested } from '../instance/desired-member.ts';
@@ -32,7 +37,9 @@ export function findMoveResult(draft: Draft<Instance>, current: Move, deps: Move
 function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined {
   const { status } = draft;
   // `status.move` must stay until the volumes have been reassigned to the target, because nothing else reassigns them.
-  if (status.move?.volumes?.some(({ name }) => moveIncludesVolume(status.move, deps.getVolume(name))) === true)
+  if (
+    status.move?.volumes?.some(({ name }) => moveIncludesVolume(status.move, deps.getVolume(name))) === true
+  )
     return undefined;
   // An evacuated source must not be switched off before it has released the disks.
   const isArriving = findCondition(status, 'Prepared')?.reason === liveMoveArrivingReason;
@@ -40,7 +47,9 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
     return isArriving ? undefined : { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
   // The instance has not started on the target. End the move if the spec asks for another member, so that it can go there.
-  const next = isMemberRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
+  const next = isMemberRequested(draft, status.member ?? '', deps.getMember)
+    ? undefined
+    : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }

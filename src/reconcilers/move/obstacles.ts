@@ -1,4 +1,9 @@
-import { describeClaim, findDisruptionClaim, claimRemovesInstance, isMoveClaim } from '../../api/instance/claim.ts';
+import {
+  describeClaim,
+  findDisruptionClaim,
+  claimRemovesInstance,
+  isMoveClaim,
+} from '../../api/instance/claim.ts';
 import { isStoppedByEvacuation } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -83,7 +88,8 @@ function findClaimObstacle(instance: Instance, deps: MoveDeps): Obstacle | undef
   if (former !== undefined && isRenamePair(instance, former) && !isDeleting(former.metadata))
     return { kind: 'claim', message: `waiting for its rename from ${former.metadata.name}` };
   const claim = findDisruptionClaim(instance);
-  if (claim === undefined || isMoveClaim(claim) || (isForecast && !claimRemovesInstance(claim))) return undefined;
+  if (claim === undefined || isMoveClaim(claim) || (isForecast && !claimRemovesInstance(claim)))
+    return undefined;
   return { kind: claimRemovesInstance(claim) ? 'unfit' : 'claim', message: describeClaim(claim) };
 }
 

@@ -9,7 +9,9 @@ export interface DnsmasqGrantDeps {
 }
 
 /** Makes a network unready while its `raw.dnsmasq` lacks a grant. The members run it without those lines meanwhile. */
-export function withDnsmasqGrantCheck<Deps>(step: Step<Draft<Network>, Deps>): Step<Draft<Network>, Deps & DnsmasqGrantDeps> {
+export function withDnsmasqGrantCheck<Deps>(
+  step: Step<Draft<Network>, Deps>,
+): Step<Draft<Network>, Deps & DnsmasqGrantDeps> {
   return {
     ...step,
     run(draft, deps, signal) {

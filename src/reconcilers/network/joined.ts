@@ -63,7 +63,8 @@ function listNodes(network: Draft<Network>, deps: TunnelMeshDeps): NetworkStatus
   const { ipv4Address: subnet, ipv6Address, nodes = [] } = network.status;
   const known = new Map(nodes.map((node) => [node.name, node]));
   const { bridge, ipv4 } = networkSettings(network);
-  const ranges = subnet === undefined ? [] : allocatableRanges({ address: subnet, dhcpRanges: ipv4.dhcpRanges });
+  const ranges =
+    subnet === undefined ? [] : allocatableRanges({ address: subnet, dhcpRanges: ipv4.dhcpRanges });
   const fits = (value: string | undefined): value is string =>
     value !== undefined &&
     value !== hostOfCidr(subnet ?? '') &&

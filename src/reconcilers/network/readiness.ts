@@ -20,7 +20,10 @@ export const readiness: Step<Draft<Network>, ReadyDeps> = {
     if (outcome.kind === 'settled' && cut !== undefined) return blocked('TunnelBlocked', cut);
     const probing = members.filter((one) => one.probing === true && online.includes(one.name));
     if (outcome.kind === 'settled' && probing.length > 0)
-      return blocked('Creating', `probing the tunnels of ${formatTruncatedNames(probing.map(({ name }) => name))}`);
+      return blocked(
+        'Creating',
+        `probing the tunnels of ${formatTruncatedNames(probing.map(({ name }) => name))}`,
+      );
     const walled = members.filter(({ firewall }) => firewall !== undefined).map(({ name }) => name);
     if (outcome.kind !== 'settled' || walled.length === 0) return outcome;
     return {
@@ -41,5 +44,8 @@ function describeCutPairs(
     )
     .filter(({ pair }) => pair.every((name) => online.includes(name)));
   const pairs = new Set(cuts.map(({ pair }) => pair.join(' to ')));
-  return cuts[0] && `the tunnel from ${formatTruncatedNames([...pairs].toSorted())} does not work: ${cuts[0].message}`;
+  return (
+    cuts[0] &&
+    `the tunnel from ${formatTruncatedNames([...pairs].toSorted())} does not work: ${cuts[0].message}`
+  );
 }

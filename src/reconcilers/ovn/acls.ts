@@ -9,7 +9,16 @@ import {
 } from '../../api/policy/compiled-policy.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { gatewaysOf, nameserversOf, healthCheckSourceIpOf, type LogicalNetwork } from './logical-network.ts';
-import { families, familyOf, hashOf, matchAnySubnet, buildOvsdbMap, omitAbsentValues, row, type Row } from './rows.ts';
+import {
+  families,
+  familyOf,
+  hashOf,
+  matchAnySubnet,
+  buildOvsdbMap,
+  omitAbsentValues,
+  row,
+  type Row,
+} from './rows.ts';
 
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
 const firstPriority = 30_000;
@@ -142,9 +151,11 @@ function formatService(service: Service): string {
 function formatPorts(protocol: string, end: string, { first, last }: PortRange): string {
   const field = `${protocol}.${end}`;
   if (first === last) return `${field} == ${first}`;
-  return omitAbsentValues(protocol, first > 0 && `${field} >= ${first}`, last < 65_535 && `${field} <= ${last}`).join(
-    ' && ',
-  );
+  return omitAbsentValues(
+    protocol,
+    first > 0 && `${field} >= ${first}`,
+    last < 65_535 && `${field} <= ${last}`,
+  ).join(' && ');
 }
 
 function anyOf(parts: readonly string[]): string {

@@ -72,7 +72,9 @@ export function planDatabaseMembers({
     if (holder === undefined) return true;
     // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
     if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
-    return connected.length === maxSeats && findUnschedulableReason(holder) !== undefined && spares.length > 0;
+    return (
+      connected.length === maxSeats && findUnschedulableReason(holder) !== undefined && spares.length > 0
+    );
   });
   if (leaving !== undefined) return planOf(present.filter((seat) => seat !== leaving));
   const [next] = byPreference(spares, members);

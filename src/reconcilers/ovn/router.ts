@@ -9,7 +9,15 @@ import {
   type LogicalNetwork,
   type Segment,
 } from './logical-network.ts';
-import { families, familyOf, matchAnySubnet, buildOvsdbMap, omitAbsentValues, row, type Row } from './rows.ts';
+import {
+  families,
+  familyOf,
+  matchAnySubnet,
+  buildOvsdbMap,
+  omitAbsentValues,
+  row,
+  type Row,
+} from './rows.ts';
 import { routerHwaddr, type UplinkRoute } from './uplinks.ts';
 
 interface RouterParts {
@@ -77,7 +85,9 @@ function renderInside(logical: LogicalNetwork): RouterParts {
     name: portNameOf(network, 'inside'),
     mac: routerHwaddr(network),
     networks: gatewaysOf(network),
-    ipv6_ra_configs: buildOvsdbMap(network.status?.ipv6Address !== undefined && ipv6.dhcp ? advertisements : {}),
+    ipv6_ra_configs: buildOvsdbMap(
+      network.status?.ipv6Address !== undefined && ipv6.dhcp ? advertisements : {},
+    ),
   });
   const routes = ports.flatMap((nic) =>
     nic.routes.flatMap((subnet) => renderRoute(subnet, nic.addresses, portNameOf(network, 'inside'))),

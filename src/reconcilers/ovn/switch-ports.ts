@@ -22,7 +22,10 @@ function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['c
   const { dhcpStateful } = networkSettings(network).ipv6;
   // Without stateful DHCPv6, a NIC configures a SLAAC address in addition to any that is reserved for it.
   const own = [
-    ...new Set([...addresses, ...omitAbsentValues(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
+    ...new Set([
+      ...addresses,
+      ...omitAbsentValues(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr)),
+    ]),
   ];
   // Port security with only a MAC address would let the NIC send from any IP address.
   const bound = own.length === 0 ? [linkLocalAddress(hwaddr)] : own;

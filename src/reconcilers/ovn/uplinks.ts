@@ -92,7 +92,8 @@ function planUplinkRoute(
     const ranges = allocatableRanges({ address: ipv4Gateway, dhcpRanges: ovnRanges });
     const isFree = (address: string): boolean =>
       isInRanges(ranges, address) && address !== hostOfCidr(ipv4Gateway) && !taken.has(address);
-    const own = omitAbsentValues(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
+    const own =
+      omitAbsentValues(network.status?.ovn?.ipv4Address).find(isFree) ?? walkRangesDown(ranges).find(isFree);
     if (own === undefined) return `has no free address of ${ipv4Gateway} in spec.uplink.ovnRanges`;
     taken.add(own);
     legs.unshift({ own: ipv4Gateway.replace(/^[^/]*/, own), next: ipv4Gateway });

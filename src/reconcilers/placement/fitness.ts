@@ -36,7 +36,11 @@ export type GetPerMemberStatus = (
 ) => ReadonlyMap<string, { readonly totalBytes?: number | undefined }>;
 
 /** Returns why the member cannot run an instance with these needs, or undefined. The text completes "member a …". */
-export function findUnmetRequirement(member: Member, need: MemberRequirements, partsOf: GetPerMemberStatus): string | undefined {
+export function findUnmetRequirement(
+  member: Member,
+  need: MemberRequirements,
+  partsOf: GetPerMemberStatus,
+): string | undefined {
   return (
     findUnschedulableReason(member) ??
     restrictionTrouble(member, need) ??

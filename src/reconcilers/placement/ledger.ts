@@ -7,7 +7,12 @@ import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import { toMebibytes } from '../../api/placement/demand.ts';
 import type { Member, MemberStatusStray } from '../../api/generated/member.ts';
-import { listReservationMembers, Reservations, type Reservation, type ReservedResources } from '../../api/placement/reservations.ts';
+import {
+  listReservationMembers,
+  Reservations,
+  type Reservation,
+  type ReservedResources,
+} from '../../api/placement/reservations.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { InstanceCountsByTraits, type AffinityTraits } from './cohorts.ts';
@@ -157,7 +162,9 @@ export class ReservationLedger {
   }
 
   /** Runs `ask`, which may give instances to other members one after another, and then restores the ledger. */
-  reassigning<T>(ask: (reassign: (key: string, member: string, volumes: readonly Reservation[]) => void) => T): T {
+  reassigning<T>(
+    ask: (reassign: (key: string, member: string, volumes: readonly Reservation[]) => void) => T,
+  ): T {
     using undo = new DisposableStack();
     return ask((key, member, volumes) => {
       const real = this.#bookings.get(key);

@@ -78,7 +78,11 @@ const acceleration: Score = {
 
 const remedy = 'see "muster stray list"';
 
-export function placeInstance(instance: Instance, desired: PlacementRequest, situation: PlacementInput): PlacementResult {
+export function placeInstance(
+  instance: Instance,
+  desired: PlacementRequest,
+  situation: PlacementInput,
+): PlacementResult {
   const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
   const barrier =
     desired.reason === 'new' || desired.reason === 'healing'
@@ -188,7 +192,11 @@ function preferCopy({ status }: Instance, { reason, hasCopies }: PlacementReques
 }
 
 /** A rebalancing move is optional, so the target must not score worse than the current member on the owner's preferences. */
-function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: ReservationLedger): readonly Filter[] {
+function keepPreferences(
+  { status }: Instance,
+  rules: readonly Rules[],
+  ledger: ReservationLedger,
+): readonly Filter[] {
   const present = ledger.getHost(status?.member ?? '');
   const scores = rules.flatMap((rule) => rule.scores);
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];

@@ -123,7 +123,10 @@ function listClusterPorts(api: number, deps: AcceptForwardDeps): readonly Forwar
 function findConflict(forward: NetworkForward, deps: AcceptForwardDeps): Outcome | undefined {
   const rival = deps
     .listWithSameAddress(forward)
-    .find((other) => comesFirst(other, forward) && !canShare(other, forward) && !findForwardRejection(other, deps));
+    .find(
+      (other) =>
+        comesFirst(other, forward) && !canShare(other, forward) && !findForwardRejection(other, deps),
+    );
   if (rival === undefined) return undefined;
   const isOwn = rival.metadata.namespace === forward.metadata.namespace;
   const whose = isOwn

@@ -25,7 +25,9 @@ export function planDraining(
   { listForwardingMembers, listInstances }: DrainingDeps,
 ): Draining {
   const targets = new Set(status.targets?.map(({ instance }) => instance));
-  const up = new Set(listInstances().flatMap((one) => (mayHaveOpenConnections(one) ? one.metadata.name : [])));
+  const up = new Set(
+    listInstances().flatMap((one) => (mayHaveOpenConnections(one) ? one.metadata.name : [])),
+  );
   const isDraining = ({ instance }: { readonly instance: string }): boolean =>
     up.has(instance) && !targets.has(instance);
   const revision = (status.revision ?? 0) + 1;

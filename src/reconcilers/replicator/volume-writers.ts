@@ -5,7 +5,10 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import type { SourceNamespaceObjects } from '../transfer/evaluate-plan.ts';
 
 /** Maps each volume to the running instances that can write to it. With several, it is replicated apart from all of them. */
-export function mapVolumesToWriters({ instances, getProfile }: SourceNamespaceObjects): ReadonlyMap<string, readonly string[]> {
+export function mapVolumesToWriters({
+  instances,
+  getProfile,
+}: SourceNamespaceObjects): ReadonlyMap<string, readonly string[]> {
   const writers = new Map<string, string[]>();
   for (const instance of instances.filter((one) => shouldRun(one)))
     for (const volume of listWritableVolumes(expandWithExistingProfiles(instance, getProfile).devices))

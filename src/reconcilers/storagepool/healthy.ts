@@ -27,7 +27,8 @@ export const healthy: Step<WithMemberParts, ReadyDeps> = {
       });
     const [first, ...others] = troubles;
     if (first === undefined) return settled;
-    const more = others.length === 0 ? '' : ` (see also ${formatTruncatedNames(others.map(({ name }) => name))})`;
+    const more =
+      others.length === 0 ? '' : ` (see also ${formatTruncatedNames(others.map(({ name }) => name))})`;
     return settledFalse(first.reason, `${first.name}: ${first.message}${more}`);
   },
 };

@@ -14,7 +14,8 @@ export const followHealedInstanceStep: Step<Draft<StorageVolume>, FollowMovedIns
     for (const user of listInstances()) {
       const copy = findPromotedStandbyCopy(user);
       const { member = '', healed } = user.status ?? {};
-      if (copy === undefined || !isVolumeInStandbySync(copy, draft) || status.member !== healed?.from) continue;
+      if (copy === undefined || !isVolumeInStandbySync(copy, draft) || status.member !== healed?.from)
+        continue;
       reassignVolumeToMember(draft, member, nowMs());
       delete status.move;
       status.healed = { instance: user.metadata.name, serial: copy.serial, epoch: status.epoch ?? 0 };

@@ -36,7 +36,8 @@ export const assignSharedVolumeStep: Step<Draft<StorageVolume>, AssignSharedVolu
     if (wanted.includes(member) || to === undefined || to === member) return settled;
     // Wait while the old member may be replacing the disk, except after a live move: the disk cannot be replaced while the VM
     // has it open, so a restore that waits for the VM to stop would block the reassignment forever.
-    if (arrived.length === 0 && mayBeReplaced(draft) && !mayTakeOverSharedDisks(getMember(member))) return settled;
+    if (arrived.length === 0 && mayBeReplaced(draft) && !mayTakeOverSharedDisks(getMember(member)))
+      return settled;
     status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
     reassignVolumeToMember(draft, to, nowMs());
     return settled;

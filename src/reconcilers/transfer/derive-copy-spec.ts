@@ -30,7 +30,8 @@ export function deriveInstanceCopySpec(
     image: existing === undefined ? spec.image : existing.spec.image,
     standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
   };
-  const wanted = existing === undefined ? pool : findRootDiskDevice(existing.spec, getProfile)?.[1].disk?.pool;
+  const wanted =
+    existing === undefined ? pool : findRootDiskDevice(existing.spec, getProfile)?.[1].disk?.pool;
   return wanted === undefined ? carried : withRootIn(wanted, carried, getProfile);
 }
 
@@ -49,7 +50,9 @@ export function findRootDiskDevice(
   spec: InstanceSpec,
   getProfile: (name: string) => Profile | undefined,
 ): readonly [string, InstanceDevice] | undefined {
-  return [...expandWithExistingProfiles({ spec }, getProfile).devices].find(([, { disk }]) => disk?.path === '/');
+  return [...expandWithExistingProfiles({ spec }, getProfile).devices].find(
+    ([, { disk }]) => disk?.path === '/',
+  );
 }
 
 export function deriveVolumeCopySpec(

@@ -25,9 +25,15 @@ export function describeDisk({ kind, metadata }: Pick<InstanceOrVolume, 'kind' |
 }
 
 /** Maps each volume to the names of the instances that use it. */
-export function mapVolumesToInstances({ instances, getProfile }: SourceNamespaceObjects): ReadonlyMap<string, readonly string[]> {
+export function mapVolumesToInstances({
+  instances,
+  getProfile,
+}: SourceNamespaceObjects): ReadonlyMap<string, readonly string[]> {
   const uses = instances.flatMap((instance) =>
-    volumesOf(expandWithExistingProfiles(instance, getProfile).devices).map((volume) => ({ volume, instance })),
+    volumesOf(expandWithExistingProfiles(instance, getProfile).devices).map((volume) => ({
+      volume,
+      instance,
+    })),
   );
   return new Map(
     [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, all]) => [
@@ -40,7 +46,10 @@ export function mapVolumesToInstances({ instances, getProfile }: SourceNamespace
 /**
  * Returns the volumes that go with an instance. A replicator creates a separate Transfer for one that several instances use.
  */
-export function listIncludedVolumes({ of, withoutVolumes }: TransferSpec, origin: SourceNamespaceObjects): readonly string[] {
+export function listIncludedVolumes(
+  { of, withoutVolumes }: TransferSpec,
+  origin: SourceNamespaceObjects,
+): readonly string[] {
   const leftOut = new Set(withoutVolumes);
   if (of.kind !== 'Instance') return [];
   return [...mapVolumesToInstances(origin)]

@@ -47,7 +47,10 @@ export function findProfileSpecSizeProblem(profile: Profile): string | undefined
     : undefined;
 }
 
-export function findTotalSpecSizeProblem({ instances, getProfile }: SourceNamespaceObjects): string | undefined {
+export function findTotalSpecSizeProblem({
+  instances,
+  getProfile,
+}: SourceNamespaceObjects): string | undefined {
   let count = 0;
   for (const { spec } of instances) {
     for (const name of instanceProfiles(spec)) {

@@ -16,7 +16,10 @@ export function findLiveMoveBlocker(original: Instance, getProfile: GetProfile):
     return `${what} is a container, and only virtual machines move live; ${restart}`;
   if (original.status?.state !== 'Running')
     return `${what} is not running, so it cannot move live; move it without --live`;
-  const diskBlocker = findDiskMoveBlocker(original, volumesOf(expandWithExistingProfiles(original, getProfile).devices));
+  const diskBlocker = findDiskMoveBlocker(
+    original,
+    volumesOf(expandWithExistingProfiles(original, getProfile).devices),
+  );
   return (
     diskBlocker &&
     `${what} cannot move live: ${diskBlocker} cannot be transferred with its memory; ${restart}`
@@ -36,9 +39,11 @@ export function withHwaddrs(
   profiles: { readonly here: GetProfile; readonly there: GetProfile },
 ): InstanceSpec {
   const before = expandWithExistingProfiles(original, profiles.here).devices;
-  const nics = [...expandWithExistingProfiles({ spec: carried }, profiles.there).devices].flatMap(([name, device]) => {
-    const hwaddr = before.get(name)?.nic?.hwaddr ?? nicHwaddr(original.metadata.uid ?? '', name);
-    return device.nic === undefined ? [] : [[name, { ...device, nic: { ...device.nic, hwaddr } }] as const];
-  });
+  const nics = [...expandWithExistingProfiles({ spec: carried }, profiles.there).devices].flatMap(
+    ([name, device]) => {
+      const hwaddr = before.get(name)?.nic?.hwaddr ?? nicHwaddr(original.metadata.uid ?? '', name);
+      return device.nic === undefined ? [] : [[name, { ...device, nic: { ...device.nic, hwaddr } }] as const];
+    },
+  );
   return { ...carried, devices: { ...carried.devices, ...Object.fromEntries(nics) } };
 }

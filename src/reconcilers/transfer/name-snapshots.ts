@@ -17,7 +17,11 @@ export function nameTransferSnapshot({ kind, name }: SnapshotOf, own: string): s
 }
 
 /** Returns the manual and scheduled snapshots, oldest first, without those that are broken, expired or being deleted. */
-export function listTransferableSnapshots(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
+export function listTransferableSnapshots(
+  all: readonly Snapshot[],
+  of: SnapshotOf,
+  nowMs: number,
+): readonly Snapshot[] {
   return selectSnapshots(all, of.kind).filter(
     ({ metadata: { labels = {}, deletionTimestamp }, spec, status }) =>
       spec.of.name === of.name &&

@@ -25,7 +25,12 @@ import { consumeItem } from '../sources/trash-items.ts';
 import { releaseClaims } from './claim-instances.ts';
 import { createDisk } from './create-disks.ts';
 import { evictTrashForSpace } from './evict-trash-for-space.ts';
-import { nameRollbackSnapshot, overwriteDisks, replaceSpec, readAffectedInstances } from './overwrite-disks.ts';
+import {
+  nameRollbackSnapshot,
+  overwriteDisks,
+  replaceSpec,
+  readAffectedInstances,
+} from './overwrite-disks.ts';
 import { supplyImage } from './stage-disk.ts';
 import { finishSwaps, isSwapped, prepareSwaps } from './swap-disks.ts';
 
@@ -94,9 +99,10 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
 
 /** An undo has succeeded only when the service is back. */
 async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
-  const names = [...plan.instances.map(({ object }) => object), ...(await readAffectedInstances(job, plan))].map(
-    ({ metadata }) => metadata.name,
-  );
+  const names = [
+    ...plan.instances.map(({ object }) => object),
+    ...(await readAffectedInstances(job, plan)),
+  ].map(({ metadata }) => metadata.name);
   const isBack = (seen: Instance): boolean =>
     isServing(seen) || !shouldRun(seen) || wantsFrozen(seen.spec) || hasCompleted(seen);
   for (const name of new Set(names)) {

@@ -93,7 +93,9 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
     requireKeptStopped(job, stopping, seen);
     if (!isClaimedBy(job, seen)) return evaluateStartStopProgress(seen, false).kind === 'done';
     // Only this reason of `Running` proves that the member has seen the restore's claim, and is not starting the instance.
-    return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldStoppedReason;
+    return (
+      seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldStoppedReason
+    );
   };
   // Keep this restore's worker slot during an ordinary shutdown, because queueing for a new one would prolong the downtime.
   const endMs = systemClock.monotonicMs() + usualShutdownMs;
@@ -128,7 +130,8 @@ export async function releaseClaims(job: Job): Promise<void> {
     for (const instance of await listClaimed(job))
       await update(job.own, instance, (seen) => (isClaimedBy(job, seen) ? { status: { claim } } : undefined));
   };
-  const isHeld = ({ status }: Instance): boolean => findCondition(status, 'Running')?.reason === heldStoppedReason;
+  const isHeld = ({ status }: Instance): boolean =>
+    findCondition(status, 'Running')?.reason === heldStoppedReason;
   await setAll({ keepsStopped: false });
   await poll(job.own, releaseMs, async () => !(await listClaimed(job)).some(isHeld));
   await setAll(null);

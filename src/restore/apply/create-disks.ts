@@ -72,7 +72,10 @@ async function createFromImages(
     // The creation order must be kept, and snapshots are sorted by their creation time in seconds, and then by name.
     if (name < (pending.at(-1)?.metadata.name ?? '')) await systemClock.sleep(1_000, own.signal);
     pending.push(
-      await createWithRestoreMarker(job, snapshots, { ...object, spec: { ...object.spec, image: image.metadata.name } }),
+      await createWithRestoreMarker(job, snapshots, {
+        ...object,
+        spec: { ...object.spec, image: image.metadata.name },
+      }),
     );
   }
   const follow = (seen: Snapshot | InstanceOrVolume): boolean => (source.follow?.(seen), isReady(seen));
@@ -100,7 +103,11 @@ export function awaitFreeName(own: Client, { metadata }: Snapshot): Promise<bool
  * otherwise wait for an instance to use it. If an instance already uses it, the controller places it on that instance's
  * member.
  */
-export async function createFromImage(job: Job, { object, member }: PlannedDisk, image: string): Promise<InstanceOrVolume> {
+export async function createFromImage(
+  job: Job,
+  { object, member }: PlannedDisk,
+  image: string,
+): Promise<InstanceOrVolume> {
   const subject = await createWithRestoreMarker(job, findResource(object), withImage(object, image));
   if (isInstance(subject) || subject.spec.member !== undefined) return subject;
   if (member === undefined) throw new Error(`no member is available for volume ${subject.metadata.name}`);

@@ -32,7 +32,10 @@ export const noUploadMessage = 'no client uploaded it within 5 minutes';
 
 export class NoUploadError extends Error {}
 
-export function trackProgress(first?: Progress, save?: (progress: Progress) => Promise<void>): DiskProgressCallback {
+export function trackProgress(
+  first?: Progress,
+  save?: (progress: Progress) => Promise<void>,
+): DiskProgressCallback {
   let before = first;
   return async (next) => {
     const { state, message = '' } = next;
@@ -41,7 +44,10 @@ export function trackProgress(first?: Progress, save?: (progress: Progress) => P
     const failures = isNewFailure ? (before?.failures ?? 0) + 1 : before?.failures;
     before = { image: before?.image, ...next, since, failures };
     await save?.(before);
-    if (systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementTimeoutMs) || failures === maxFailures)
+    if (
+      systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementTimeoutMs) ||
+      failures === maxFailures
+    )
       throw state === 'AwaitingUpload'
         ? new NoUploadError(noUploadMessage)
         : new Error(`no progress: ${message}`);
@@ -84,7 +90,12 @@ export async function deliverDisk(
 }
 
 /** Waits while a client uploads the content. The client deletes the Image if its upload fails. */
-export function awaitUpload(own: Client, image: Image, name: string, track: DiskProgressCallback): Promise<Image> {
+export function awaitUpload(
+  own: Client,
+  image: Image,
+  name: string,
+  track: DiskProgressCallback,
+): Promise<Image> {
   return waitFor(own, images, image, async (seen) => {
     if (isReady(seen)) return true;
     const member = importingMemberOf(seen) ?? '';

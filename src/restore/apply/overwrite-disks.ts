@@ -17,8 +17,21 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { listInstancesToStop } from '../plan/list-instances-to-stop.ts';
-import { isInstance, type PlannedDisk, type RestorePlan, type InstanceOrVolume } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, isCreatedBy, listExistingObjects, patch, remove, reread, type Job } from '../restore-job.ts';
+import {
+  isInstance,
+  type PlannedDisk,
+  type RestorePlan,
+  type InstanceOrVolume,
+} from '../plan/restore-plan.ts';
+import {
+  createWithRestoreMarker,
+  isCreatedBy,
+  listExistingObjects,
+  patch,
+  remove,
+  reread,
+  type Job,
+} from '../restore-job.ts';
 import type { Source } from '../sources/source.ts';
 import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
@@ -51,8 +64,10 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
   });
   await job.report('stopping what is overwritten', { restored: entries });
   const stopped: Instance[] = [];
-  for (const instance of await readAffectedInstances(job, plan)) stopped.push(await keepStopped(job, instance));
-  for (const { subject } of staged) await takeRollbackSnapshot(job, subject, `backup ${job.restore.spec.backup}`);
+  for (const instance of await readAffectedInstances(job, plan))
+    stopped.push(await keepStopped(job, instance));
+  for (const { subject } of staged)
+    await takeRollbackSnapshot(job, subject, `backup ${job.restore.spec.backup}`);
   for (const { subject, image } of staged) {
     const of = buildTargetReference(subject);
     await job.report(`overwriting ${describeSnapshotSource(of)}`);
@@ -68,7 +83,11 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
 }
 
 /** Takes the Snapshot from which `revertDisk` undoes the restore. Nothing may be running with the disk. */
-export async function takeRollbackSnapshot(job: Job, subject: InstanceOrVolume, source: string): Promise<Snapshot> {
+export async function takeRollbackSnapshot(
+  job: Job,
+  subject: InstanceOrVolume,
+  source: string,
+): Promise<Snapshot> {
   const of = buildTargetReference(subject);
   await job.report(`taking a snapshot of ${describeSnapshotSource(of)}`);
   const annotations = isInstance(subject) ? { [formerSpecAnnotation]: JSON.stringify(subject.spec) } : {};
@@ -79,7 +98,10 @@ export async function takeRollbackSnapshot(job: Job, subject: InstanceOrVolume, 
 }
 
 export async function readAffectedInstances(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
-  return listInstancesToStop([...(await listExistingObjects(job, instances)), ...(await listExistingObjects(job, profiles))], plan);
+  return listInstancesToStop(
+    [...(await listExistingObjects(job, instances)), ...(await listExistingObjects(job, profiles))],
+    plan,
+  );
 }
 
 /**
@@ -181,5 +203,7 @@ export async function restoreSnapshot(
   const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);
   await remove(job.own, operations, operation);
   if (status?.phase !== 'Succeeded')
-    throw new Error(`${describeSnapshotSource(wanted.spec.of)}: ${findCondition(status, 'Ready')?.message ?? ''}`);
+    throw new Error(
+      `${describeSnapshotSource(wanted.spec.of)}: ${findCondition(status, 'Ready')?.message ?? ''}`,
+    );
 }

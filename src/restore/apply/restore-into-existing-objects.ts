@@ -141,7 +141,12 @@ function isImage(object: Image | InstanceOrVolume): object is Image {
   return object.kind === images.kind;
 }
 
-async function refill(job: Job, index: number, subject: Image | InstanceOrVolume, track: DiskProgressCallback): Promise<unknown> {
+async function refill(
+  job: Job,
+  index: number,
+  subject: Image | InstanceOrVolume,
+  track: DiskProgressCallback,
+): Promise<unknown> {
   const { own } = job;
   const stage = (member: string): Promise<Image> => receiveUpload(job, index, member, track);
   if (!isImage(subject)) return deliverDisk(own, subject, stage, track);
@@ -149,7 +154,9 @@ async function refill(job: Job, index: number, subject: Image | InstanceOrVolume
   let isStaged = false;
   return waitFor(own, images, subject, async ({ status }) => {
     const all = await listAll(own, members);
-    if (status?.members?.some(({ name, state }) => state === 'Ready' && isOnlineOrEvacuated(all, name)) === true)
+    if (
+      status?.members?.some(({ name, state }) => state === 'Ready' && isOnlineOrEvacuated(all, name)) === true
+    )
       return true;
     const member = status?.wantedMembers?.find((name) => isOnlineOrEvacuated(all, name));
     if (member !== undefined && !isStaged) {
@@ -165,7 +172,12 @@ async function refill(job: Job, index: number, subject: Image | InstanceOrVolume
 }
 
 /** The Image is in the cluster's own namespace, where no tenant's quota counts it. Its label keeps it out of backups. */
-async function receiveUpload(job: Job, index: number, member: string, track: DiskProgressCallback): Promise<Image> {
+async function receiveUpload(
+  job: Job,
+  index: number,
+  member: string,
+  track: DiskProgressCallback,
+): Promise<Image> {
   const {
     apiVersion,
     kind,

@@ -1,4 +1,8 @@
-import { listCapturedVolumes, explainMissingVolumeSnapshot, isCapturedVolumeSnapshot } from '../../api/capture/with-volumes.ts';
+import {
+  listCapturedVolumes,
+  explainMissingVolumeSnapshot,
+  isCapturedVolumeSnapshot,
+} from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations, profiles, snapshots, storageVolumes } from '../../api/generated/resources.ts';

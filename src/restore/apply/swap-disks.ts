@@ -14,7 +14,12 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { poll, read } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import { type PlannedDisk, type RestorePlan, type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
+import {
+  type PlannedDisk,
+  type RestorePlan,
+  type InstanceOrVolume,
+  isInstance,
+} from '../plan/restore-plan.ts';
 import { type Job, listExistingObjects, patch, remove, update } from '../restore-job.ts';
 import { consumeItem, trashNamespaceClient } from '../sources/trash-items.ts';
 import { keepStopped } from './claim-instances.ts';
@@ -42,7 +47,8 @@ export async function prepareSwaps(job: Job, plan: RestorePlan): Promise<Entry[]
   if (!disks.some(isSwapped)) return undefined;
   await job.report('stopping what is overwritten');
   const stopped: Instance[] = [];
-  for (const instance of await readAffectedInstances(job, plan)) stopped.push(await keepStopped(job, instance));
+  for (const instance of await readAffectedInstances(job, plan))
+    stopped.push(await keepStopped(job, instance));
   await requireUnchanged(job, plan, stopped);
   return disks.map(({ object, existing, trashItem }) => ({
     ...buildTargetReference(object),
@@ -127,7 +133,10 @@ async function finishSwap(job: Job, { subject, item }: Swap): Promise<boolean> {
 }
 
 /** Waits even for a member that is offline, because it carries out the swap when it is back. Undefined if the object is gone. */
-function awaitMember({ own, whileIdle }: Job, subject: InstanceOrVolume): Promise<InstanceOrVolume | undefined> {
+function awaitMember(
+  { own, whileIdle }: Job,
+  subject: InstanceOrVolume,
+): Promise<InstanceOrVolume | undefined> {
   const check = async (seen: InstanceOrVolume | undefined) => {
     if (seen?.metadata.uid !== subject.metadata.uid) return { seen: undefined };
     const { member = '', swap } = seen?.status ?? {};

@@ -23,7 +23,12 @@ import {
   type InstanceOrVolume,
 } from '../plan/restore-plan.ts';
 import { listExistingObjects, patchIfUnchanged, type Job, patch } from '../restore-job.ts';
-import { awaitFreeName, createFromImage, createUnplacedInstance, placeRestoredInstance } from './create-disks.ts';
+import {
+  awaitFreeName,
+  createFromImage,
+  createUnplacedInstance,
+  placeRestoredInstance,
+} from './create-disks.ts';
 import { placementTimeoutMs } from './deliver-disk.ts';
 
 type Kept = NonNullable<TrashItemSpec['snapshots']>[number];
@@ -50,7 +55,9 @@ export async function checkSnapshotPermissions(
       throw new Error(
         `its ${kept.length} snapshots would exceed quota ${metadata.name}; delete some others first`,
       );
-  await dryRunCreate(job.user, snapshots, buildSnapshot(object, kept[0])).catch(ignoreReasons('AlreadyExists'));
+  await dryRunCreate(job.user, snapshots, buildSnapshot(object, kept[0])).catch(
+    ignoreReasons('AlreadyExists'),
+  );
 }
 
 /**
@@ -66,8 +73,15 @@ export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDi
   const nextDisk = nameDiskOf(subject);
   await job.report(`renaming the disk of ${object.metadata.name}`);
   await retryOnConflict(async () => {
-    const idle = await waitUntil(own, trashItems, item, ({ status }) => !status?.nextDisk, placementTimeoutMs);
-    if (await isItemAlreadyRestored(job, idle)) throw new Error(`another restore is taking ${item.metadata.name}`);
+    const idle = await waitUntil(
+      own,
+      trashItems,
+      item,
+      ({ status }) => !status?.nextDisk,
+      placementTimeoutMs,
+    );
+    if (await isItemAlreadyRestored(job, idle))
+      throw new Error(`another restore is taking ${item.metadata.name}`);
     await patchIfUnchanged(own, trashItems, idle, { status: { nextDisk } });
   });
   await waitUntil(own, trashItems, item, ({ status }) => status?.disk === nextDisk, placementTimeoutMs);
@@ -83,7 +97,11 @@ export async function isItemAlreadyRestored({ own }: Job, { spec, status }: Tras
 }
 
 /** Creates a volume from an Image that never arrives. While its member waits for that Image, it finds the renamed disk. */
-async function createWaitingVolume(job: Job, item: TrashItem, planned: PlannedDisk): Promise<InstanceOrVolume> {
+async function createWaitingVolume(
+  job: Job,
+  item: TrashItem,
+  planned: PlannedDisk,
+): Promise<InstanceOrVolume> {
   const volume = await createFromImage(job, planned, `restore-${job.restore.metadata.uid ?? ''}`);
   const isPlaced = ({ status }: InstanceOrVolume): boolean => status?.member !== undefined;
   const { status } = await waitUntil(job.own, findResource(volume), volume, isPlaced, placementTimeoutMs);
@@ -103,7 +121,10 @@ async function awaitDisk(
 ): Promise<void> {
   const { own } = job;
   if (isInstance(subject)) {
-    await placeRestoredInstance(job, planned, subject, { diskSince, ...(member !== undefined && { member, epoch: 1 }) });
+    await placeRestoredInstance(job, planned, subject, {
+      diskSince,
+      ...(member !== undefined && { member, epoch: 1 }),
+    });
     await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementTimeoutMs);
   } else {
     await waitUntil(own, storageVolumes, subject, isReady, placementTimeoutMs);

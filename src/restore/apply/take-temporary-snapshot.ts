@@ -7,17 +7,31 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { systemClock, nowUpperBound } from '../../base/clock.ts';
 import { describeState, isReady, waitUntil } from '../client.ts';
-import { createWithRestoreMarker, ignoreCancellation, listCreatedOrClaimedObjects, remove, type Job } from '../restore-job.ts';
+import {
+  createWithRestoreMarker,
+  ignoreCancellation,
+  listCreatedOrClaimedObjects,
+  remove,
+  type Job,
+} from '../restore-job.ts';
 
 /** Takes the snapshot from which a disk in use is read. */
-export async function takeTemporarySnapshot(job: Job, of: SnapshotOf, withVolumes = false): Promise<Snapshot> {
+export async function takeTemporarySnapshot(
+  job: Job,
+  of: SnapshotOf,
+  withVolumes = false,
+): Promise<Snapshot> {
   const request = {
     purpose: 'export',
     id: randomBytes(3).toString('hex'),
     namespace: job.user.namespace,
   } as const;
   const wanted = buildCapture(
-    { ...request, nowMs: nowUpperBound(job.own.clock ?? systemClock), spec: withVolumes ? { withVolumes } : {} },
+    {
+      ...request,
+      nowMs: nowUpperBound(job.own.clock ?? systemClock),
+      spec: withVolumes ? { withVolumes } : {},
+    },
     of,
   );
   return waitUntil(job.user, snapshots, await createWithRestoreMarker(job, snapshots, wanted), (seen) => {

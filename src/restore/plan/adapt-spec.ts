@@ -39,7 +39,10 @@ export function findRootPool(spec: InstanceSpec, getProfile: GetProfile): string
 }
 
 /** Adapts the spec of a copy that will exist beside its original, by dropping everything that only one of the two can have. */
-export function withoutExclusiveResources({ dnsAliases, ...spec }: InstanceSpec, getProfile: GetProfile): AdaptedSpec {
+export function withoutExclusiveResources(
+  { dnsAliases, ...spec }: InstanceSpec,
+  getProfile: GetProfile,
+): AdaptedSpec {
   const notes = dnsAliases === undefined ? [] : ['its DNS aliases stay with the original'];
   const adapted = changeDevices(spec, getProfile, (device, name) => {
     if (isExclusive(device, spec)) {

@@ -7,7 +7,13 @@ import {
   listEvictableTrashItems,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
-import { isOnline, listFreeBytes, type RestorePlanFacts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+import {
+  isOnline,
+  listFreeBytes,
+  type RestorePlanFacts,
+  type PlannedDisk,
+  type RestorePlan,
+} from './restore-plan.ts';
 
 /** The space that a member's image store keeps free for the database. */
 const keptFreeBytes = 512 * 1024 ** 2;
@@ -58,7 +64,11 @@ export function checkSpace(
       // A member that the scheduler chooses later drops items by itself, once it runs out of space.
       const on = member ?? (isShared || free.size === 1 ? [...free.keys()][0] : undefined);
       const lackBytes = neededBytes - (unused.get(on ?? '') ?? Infinity);
-      for (const item of chooseTrashItemsToEvict(listEvictableTrashItems(trash.items, pool, on), lackBytes, trash.quotas))
+      for (const item of chooseTrashItemsToEvict(
+        listEvictableTrashItems(trash.items, pool, on),
+        lackBytes,
+        trash.quotas,
+      ))
         drops.add(item);
     }
     const totalBytes = isShared ? Math.max(...free.values()) : sum(free.values());

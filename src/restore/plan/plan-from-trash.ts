@@ -9,9 +9,20 @@ import { readManifest } from '../../api/storage/trash.ts';
 import { findObject } from '../kinds.ts';
 import { type Item, unknownDigest } from '../sources/read-contents.ts';
 import { listVolumeNames } from './adapt-spec.ts';
-import { type DiskAndTrashItem, canRenameFromTrash, findSwapObstacle, isItemOnOtherMember } from './plan-renames.ts';
+import {
+  type DiskAndTrashItem,
+  canRenameFromTrash,
+  findSwapObstacle,
+  isItemOnOtherMember,
+} from './plan-renames.ts';
 import { planRestore } from './plan-restore.ts';
-import { type RestorePlanFacts, type PlannedDisk, type RestorePlan, type InstanceOrVolume, isInstance } from './restore-plan.ts';
+import {
+  type RestorePlanFacts,
+  type PlannedDisk,
+  type RestorePlan,
+  type InstanceOrVolume,
+  isInstance,
+} from './restore-plan.ts';
 
 /** Plans the restore of TrashItems. The maps are keyed by the uid of the object that had the disk. */
 export function planFromTrash(
@@ -45,7 +56,9 @@ export function planFromTrash(
       : [`the disks are copied instead of swapped, because ${obstacle}`];
   const choose = <T extends InstanceOrVolume>(planned: PlannedDisk<T>): PlannedDisk<T> => {
     const { item } = pair(planned);
-    if (planned.existing === undefined ? canRenameFromTrash({ planned, item }, cluster) : obstacle === undefined)
+    if (
+      planned.existing === undefined ? canRenameFromTrash({ planned, item }, cluster) : obstacle === undefined
+    )
       return { ...planned, item: undefined, trashItem: item };
     if (item.spec.snapshots?.[0] !== undefined)
       notes.push(`the snapshots of ${item.spec.of.name} stay in trash item ${item.metadata.name}`);

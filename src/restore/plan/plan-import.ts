@@ -121,7 +121,9 @@ async function draftInstance(
   const { apiVersion, kind } = instances;
   const { labels, annotations } = copyLabelsAndAnnotations(instance);
   const doubt =
-    instance.annotations?.[unacceptedSettingsAnnotation] === undefined ? {} : { [unacceptedSettingsAnnotation]: 'true' };
+    instance.annotations?.[unacceptedSettingsAnnotation] === undefined
+      ? {}
+      : { [unacceptedSettingsAnnotation]: 'true' };
   const metadata = { name, namespace: client.namespace, labels, annotations: { ...annotations, ...doubt } };
   const subject = {
     apiVersion,
@@ -221,5 +223,8 @@ export async function withFreeAddresses(
   spec: InstanceSpec,
 ): Promise<AdaptedSpec> {
   const list = (scope: object) => listAll(client, instances, scope).catch(ignoreReasons('Forbidden'));
-  return dropConflictingAddresses(spec, (await list({})) ?? (await list({ namespace: client.namespace })) ?? []);
+  return dropConflictingAddresses(
+    spec,
+    (await list({})) ?? (await list({ namespace: client.namespace })) ?? [],
+  );
 }

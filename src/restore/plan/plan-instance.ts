@@ -33,7 +33,11 @@ import {
 import { buildRestoredDiskMetadata } from './restored-metadata.ts';
 import type { VolumePlanner } from './plan-volumes.ts';
 import { findItem, type RestorePlanFacts, type PlannedDisk } from './restore-plan.ts';
-import { dropDanglingReferences, indexReferenceTargets, listMissingDependencies } from './restore-references.ts';
+import {
+  dropDanglingReferences,
+  indexReferenceTargets,
+  listMissingDependencies,
+} from './restore-references.ts';
 
 interface Setting {
   readonly facts: RestorePlanFacts;
@@ -76,7 +80,12 @@ export function planInstance(
   const pool = findRootPool(spec, getProfile);
   if (pool === undefined)
     throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
-  const metadata = buildMetadata(facts, original, name, expandWithExistingProfiles({ spec }, getProfile).cloudInit);
+  const metadata = buildMetadata(
+    facts,
+    original,
+    name,
+    expandWithExistingProfiles({ spec }, getProfile).cloudInit,
+  );
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
   if (hwaddrs.size > 0 && hasFeature(facts, 'keptMacAddresses'))
     metadata.annotations = {
@@ -94,7 +103,12 @@ export function planInstance(
   return { object, original, item: findItem(facts, original), existing, pool, member, notes };
 }
 
-function adaptIdentity(facts: RestorePlanFacts, original: Instance, name: string, getProfile: GetProfile): AdaptedSpec {
+function adaptIdentity(
+  facts: RestorePlanFacts,
+  original: Instance,
+  name: string,
+  getProfile: GetProfile,
+): AdaptedSpec {
   if (facts.request.isolated === true) {
     const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
     const { mustSurvive: _declared, ...spec } = isolateSpec(
@@ -158,11 +172,17 @@ function chooseHwaddrs(
   );
 }
 
-function noteSubvolumes({ contents, pools }: RestorePlanFacts, original: Instance, to: string): readonly string[] {
+function noteSubvolumes(
+  { contents, pools }: RestorePlanFacts,
+  original: Instance,
+  to: string,
+): readonly string[] {
   const getProfile: GetProfile = (name) => findObject(contents.objects, profiles, name);
   const getPool = (name: string | undefined) => pools.find(({ metadata }) => metadata.name === name);
   const loss = findSubvolumeLoss(getPool(findRootPool(original.spec, getProfile)), getPool(to));
-  return loss !== undefined && expandWithExistingProfiles(original, getProfile).security.nesting === true ? [loss] : [];
+  return loss !== undefined && expandWithExistingProfiles(original, getProfile).security.nesting === true
+    ? [loss]
+    : [];
 }
 
 function noteNamesake(
@@ -199,7 +219,10 @@ function place(facts: RestorePlanFacts, instance: Instance): AdaptedSpec {
   const { member } = request.to ?? {};
   const spec = { ...instance.spec, ...(member !== undefined && { placement: { member } }) };
   const coming = request.of.kind === 'Namespace' ? contents.objects : [];
-  const { object, notes } = dropDanglingReferences({ ...instance, spec }, indexReferenceTargets(facts, [...present, ...coming]));
+  const { object, notes } = dropDanglingReferences(
+    { ...instance, spec },
+    indexReferenceTargets(facts, [...present, ...coming]),
+  );
   return { spec: object.spec, notes };
 }
 
@@ -258,7 +281,9 @@ function checkReferences(
   spec: InstanceSpec,
   available: readonly KubernetesObject[],
 ): void {
-  const expanded = expandWithExistingProfiles({ spec }, (profile) => findObject(available, profiles, profile));
+  const expanded = expandWithExistingProfiles({ spec }, (profile) =>
+    findObject(available, profiles, profile),
+  );
   const { namespace, request } = facts;
   const whole = {
     ...spec,
@@ -274,7 +299,12 @@ function checkReferences(
     );
 }
 
-function buildMetadata(facts: RestorePlanFacts, original: Instance, name: string, cloudInit: object): ObjectMeta {
+function buildMetadata(
+  facts: RestorePlanFacts,
+  original: Instance,
+  name: string,
+  cloudInit: object,
+): ObjectMeta {
   const { request, namespace } = facts;
   const { labels: carried = {}, annotations } = buildRestoredDiskMetadata(facts, original, name);
   // It gets this label last, because its set would adopt it at once.

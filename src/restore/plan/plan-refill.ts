@@ -34,7 +34,9 @@ export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts):
     if (pool === undefined || !isSharedDriver(pool.spec.driver))
       throw new Error(`there is no shared pool ${name}; a new host creates its local pools automatically`);
     const parts = pool.status?.members ?? [];
-    return parts.some((part) => part.state === 'Created' && isOnlineOrEvacuated(facts.members, part.name)) ? [] : [pool];
+    return parts.some((part) => part.state === 'Created' && isOnlineOrEvacuated(facts.members, part.name))
+      ? []
+      : [pool];
   });
 }
 

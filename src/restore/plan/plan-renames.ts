@@ -100,17 +100,18 @@ function findRelocationObstacle(
     );
   };
   const holder = facts.members.find(({ metadata }) => metadata.name === member);
-  const tied = [...listInstancesToStop(facts.present, plan), ...plan.instances.map(({ object }) => object)].find(
-    ({ metadata, spec }) => {
-      const { member: pin = member, clusterGroup } = spec.placement ?? {};
-      return (
-        !follows(instances.kind, metadata.name) ||
-        pin !== member ||
-        !isMemberInGroups(holder, clusterGroup === undefined ? undefined : [clusterGroup]) ||
-        !listVolumeNames(spec, (name) => findObject(facts.present, profiles, name)).every(isFree)
-      );
-    },
-  );
+  const tied = [
+    ...listInstancesToStop(facts.present, plan),
+    ...plan.instances.map(({ object }) => object),
+  ].find(({ metadata, spec }) => {
+    const { member: pin = member, clusterGroup } = spec.placement ?? {};
+    return (
+      !follows(instances.kind, metadata.name) ||
+      pin !== member ||
+      !isMemberInGroups(holder, clusterGroup === undefined ? undefined : [clusterGroup]) ||
+      !listVolumeNames(spec, (name) => findObject(facts.present, profiles, name)).every(isFree)
+    );
+  });
   return (
     tied &&
     `the item is on member ${member}, and the placement or a volume of instance ${tied.metadata.name} keeps it elsewhere`
@@ -125,7 +126,9 @@ function findIncompatibility(
   const { name } = object.metadata;
   if (planned.pool !== spec.pool) return `${name} is in another pool than the item`;
   const { size } = isInstance(object)
-    ? (findRootDisk(expandWithExistingProfiles(object, (one) => findObject(present, profiles, one)).devices) ?? {})
+    ? (findRootDisk(
+        expandWithExistingProfiles(object, (one) => findObject(present, profiles, one)).devices,
+      ) ?? {})
     : object.spec;
   // A quota counts the size in the spec, so the disk must not be larger than that.
   if (

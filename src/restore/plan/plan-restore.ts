@@ -142,7 +142,10 @@ function selectInstances(facts: RestorePlanFacts): {
   return { originals, notes };
 }
 
-function selectDependencies(facts: RestorePlanFacts, originals: readonly Instance[]): readonly KubernetesObject[] {
+function selectDependencies(
+  facts: RestorePlanFacts,
+  originals: readonly Instance[],
+): readonly KubernetesObject[] {
   const { request, contents } = facts;
   // When a single instance is restored, `contents` has only the objects that the instance refers to.
   if (request.isolated === true) return selectMissing(facts, [namespaces, configMaps, secrets]);
@@ -150,7 +153,9 @@ function selectDependencies(facts: RestorePlanFacts, originals: readonly Instanc
   const used = new Set(
     originals
       .flatMap((one) => [
-        ...expandWithExistingProfiles(one, (name) => findObject(contents.objects, profiles, name)).devices.values(),
+        ...expandWithExistingProfiles(one, (name) =>
+          findObject(contents.objects, profiles, name),
+        ).devices.values(),
       ])
       .map(({ nic }) => nic?.network),
   );

@@ -12,7 +12,13 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { buildRestoredDiskMetadata } from './restored-metadata.ts';
-import { findItem, isOnline, listFreeBytes, type RestorePlanFacts, type PlannedDisk } from './restore-plan.ts';
+import {
+  findItem,
+  isOnline,
+  listFreeBytes,
+  type RestorePlanFacts,
+  type PlannedDisk,
+} from './restore-plan.ts';
 
 /** Decides, once for each volume of the backup, whether it is created, copied, overwritten or left alone. */
 export class VolumePlanner {

@@ -57,5 +57,8 @@ export function buildRestoredDiskMetadata(
     !findByIdentity(others, identityOf(metadata));
   const former =
     others.find((one) => one.metadata.name === name)?.metadata ?? (isSuccessor ? metadata : undefined);
-  return { ...carried, annotations: { ...carried.annotations, ...(former && buildIdentityAnnotation(name, former)) } };
+  return {
+    ...carried,
+    annotations: { ...carried.annotations, ...(former && buildIdentityAnnotation(name, former)) },
+  };
 }

@@ -3,7 +3,11 @@ import { withProgressReports } from '../../api/formats/progress.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
-import { openBackupDestination, openBackupAtDestination, type DestinationDeps } from '../../backup/open-backup-destination.ts';
+import {
+  openBackupDestination,
+  openBackupAtDestination,
+  type DestinationDeps,
+} from '../../backup/open-backup-destination.ts';
 import { batchChunks } from '../../base/batch-chunks.ts';
 import { systemClock } from '../../base/clock.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
@@ -37,8 +41,11 @@ export async function openBackupSource(
       const item = backup.index.items.find((one) => one.uid === uid);
       if (item === undefined) throw new Error(`the backup lacks the content of ${uid}`);
       const amount = { verb: 'read', totalBytes: item.sizeBytes };
-      const content = withProgressReports(systemClock, backup.directory.read(item, signal), amount, (reading) =>
-        job.report(`${nameSubject(item)}: ${reading}`, { reading }),
+      const content = withProgressReports(
+        systemClock,
+        backup.directory.read(item, signal),
+        amount,
+        (reading) => job.report(`${nameSubject(item)}: ${reading}`, { reading }),
       );
       await uploadDisk(job.user, image, metadataBytes, batchChunks(content));
     },

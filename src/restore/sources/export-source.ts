@@ -14,7 +14,13 @@ import { importingMemberOf } from '../../api/image/image-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createByteReader, readSome, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { readText, printableEntryName, type Entry } from '../../base/tar/entry.ts';
-import { malformedArchiveError, paddedBytes, readTarHeader, tarBlockBytes, tarEnd } from '../../base/tar/header.ts';
+import {
+  malformedArchiveError,
+  paddedBytes,
+  readTarHeader,
+  tarBlockBytes,
+  tarEnd,
+} from '../../base/tar/header.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
 import { releaseImage, stageDisk, uploadDisk, type UploadImageContent } from '../apply/stage-disk.ts';
 import { planImport, requireFreeName, type ImportRequest, type ImportPlan } from '../plan/plan-import.ts';
@@ -62,7 +68,10 @@ export async function receiveExport(job: Job, order: ImportRequest, upload: Uplo
   if (isInstance(subject))
     return { ...empty, volumes, instances: [{ ...disk, object: subject, original: subject }] };
   // A volume without a member would wait for an instance to use it, so it is pinned to the member that has the Image.
-  const object = { ...subject, spec: { ...subject.spec, member: subject.spec.member ?? importingMemberOf(image) } };
+  const object = {
+    ...subject,
+    spec: { ...subject.spec, member: subject.spec.member ?? importingMemberOf(image) },
+  };
   return { ...empty, volumes: [{ ...disk, object, original: subject }] };
 }
 
@@ -92,7 +101,8 @@ async function receiveArchive(job: Job, order: ImportRequest, upload: Upload): P
       const explain = (error: unknown): never => explainCorruptArchiveEntry(name, error);
       const { metadataBytes = await measureMetadata(reader).catch(explain), ...disk }: Partial<Described> =
         plan ? describeDisk(plan, name) : { member: order.target ?? upload.member };
-      const fill: UploadImageContent = (image) => uploadDisk(job.user, image, metadataBytes, readSome(reader));
+      const fill: UploadImageContent = (image) =>
+        uploadDisk(job.user, image, metadataBytes, readSome(reader));
       staged.set(name, await stageDisk(job, disk, disk.member, fill).catch(explain));
     }
   }
@@ -115,7 +125,8 @@ async function receiveIso(job: Job, order: ImportRequest, upload: Upload): Promi
   const metadataBytes = isoMetadata.length;
   const index = buildIndex({ createdAt: '', volume, disk: { digest: '', metadataBytes }, snapshots: [] });
   const plan = await planImport(job.user, { ...order, target }, index);
-  const fill: UploadImageContent = (image) => uploadDisk(job.user, image, metadataBytes, wrapIso(content, isoBytes));
+  const fill: UploadImageContent = (image) =>
+    uploadDisk(job.user, image, metadataBytes, wrapIso(content, isoBytes));
   return { plan, staged: new Map([[diskEntry, await stageDisk(job, {}, target, fill)]]) };
 }
 
@@ -133,7 +144,8 @@ function verifyDisks(plan: ImportPlan, staged: Received['staged']): void {
   for (const entry of new Set([...listDisks(plan.index).keys(), ...staged.keys()])) {
     const found = staged.get(entry)?.status?.digest;
     const { digest } = describeDisk(plan, entry);
-    if (found === undefined) throw new Error(`it is not a complete export: ${printableEntryName(entry)} is missing`);
+    if (found === undefined)
+      throw new Error(`it is not a complete export: ${printableEntryName(entry)} is missing`);
     if (found !== digest) throw wrongDigest(entry, `is ${found}, expected ${digest}`);
   }
 }

@@ -53,7 +53,8 @@ export async function readContents(
   { isolated = false }: Pick<BackupRestoreSpec, 'isolated'>,
   signal: AbortSignal,
 ): Promise<BackupContents> {
-  if (!hasRequestedObject(index, of)) throw new Error(`backup ${label.id} does not contain ${describeRestoreSubject(of)}`);
+  if (!hasRequestedObject(index, of))
+    throw new Error(`backup ${label.id} does not contain ${describeRestoreSubject(of)}`);
   const own = index.items.filter(({ namespace }) => namespace === of.namespace);
   const captured = own.flatMap(({ object }) => object ?? []);
   const stored = parseStore(await buffer(directory.read(index.store, signal)), of.namespace);

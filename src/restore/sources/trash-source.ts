@@ -77,7 +77,8 @@ async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }:
 
 async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: ClusterFacts): Promise<void> {
   const { existing, trashItem } = planned;
-  if (await isItemAlreadyRestored(job, item)) throw new Error(`another restore has taken ${item.metadata.name}`);
+  if (await isItemAlreadyRestored(job, item))
+    throw new Error(`another restore has taken ${item.metadata.name}`);
   checkMembers(item, planned.member, cluster);
   if (trashItem !== undefined) await checkSnapshotPermissions(job, item, planned, cluster);
   // The controller swaps with its own permissions.

@@ -48,7 +48,10 @@ function listReports(observer: Observer, backups: readonly Span[]): readonly Rep
   const ofStandbys = observer.listChanges(instances).flatMap(({ atMs, before, after }) => {
     const copy = after?.status?.standby?.copy;
     if (after === undefined || copy === undefined || copy.at === before?.status?.standby?.copy?.at) return [];
-    return { atMs, names: listCopiedDisks(after, copy).map((disk) => nameCapture(nameStandbySync(copy), disk)) };
+    return {
+      atMs,
+      names: listCopiedDisks(after, copy).map((disk) => nameCapture(nameStandbySync(copy), disk)),
+    };
   });
   return [...ofSnapshots, ...ofStandbys];
 }

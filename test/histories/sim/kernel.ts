@@ -54,7 +54,11 @@ export class Kernel {
     // The driver's only timer is the guest's shutdown.
     const slow: Clock = { ...clock, after: (_ms, callback) => owner.after(this.#drawMs(2_000), callback) };
     const instances = createSimInstanceDriver(this.#store, slow);
-    return { owner, instances, guard: createSimLeaseWatchdog(clock, (name) => void instances.endInstance(name)) };
+    return {
+      owner,
+      instances,
+      guard: createSimLeaseWatchdog(clock, (name) => void instances.endInstance(name)),
+    };
   }
 
   halt(): void {

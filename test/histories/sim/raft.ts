@@ -95,7 +95,9 @@ export class Raft {
   /** Commits without a member, as a join does on the leader. */
   write(transaction: Transaction, transactionId: string): CommitResult {
     const draft = startPendingBatch(this.committed.revision);
-    const { result, write } = evaluateTransaction(transaction, transactionId, draft, (key) => this.committed.get(key));
+    const { result, write } = evaluateTransaction(transaction, transactionId, draft, (key) =>
+      this.committed.get(key),
+    );
     if (write === undefined) return result;
     this.#log.push(write);
     this.committed.apply([write]);

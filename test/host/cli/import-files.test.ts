@@ -7,7 +7,7 @@ import { describeError } from '../../../src/base/describe-error.ts';
 import { describeOddFiles, writeOddFiles } from '../../support/disks/odd-files.ts';
 import { repack } from '../../support/disks/repack.ts';
 
-describe('what an import makes of archives that tar has written', () => {
+describe('importing archives written by tar', () => {
   let directory = '';
   const at = (...names: readonly string[]): string => path.join(directory, ...names);
   const sh = (script: string): Promise<string> => runCommand('sh', ['-ec', `cd "$0"; ${script}`, directory]);

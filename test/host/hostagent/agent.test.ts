@@ -85,7 +85,7 @@ describe('host: hostagent/agent', function () {
     assert(answer.includes(addressOf(await untilReady())), answer);
   });
 
-  it('forgets the name of a deleted instance, and gives its address to another one', async () => {
+  it('removes the DNS name of a deleted instance, and reassigns its address to another instance', async () => {
     const name = { ...web, name: 'client' };
     const ipv4Address = addressOf(await untilReady(name));
     await agent.ask({ verb: 'delete', resource: instances, name });
@@ -119,7 +119,7 @@ describe('host: hostagent/agent', function () {
     assert.deepEqual(after.status?.startedAt, before.status?.startedAt);
   });
 
-  it('starts an instance again that ended by itself', async () => {
+  it('restarts an instance that exited by itself', async () => {
     const before = await untilReady();
     process.kill(before.status?.pid ?? 0, 'SIGKILL');
     const after = await eventually(
@@ -129,7 +129,7 @@ describe('host: hostagent/agent', function () {
     assert.equal(addressOf(after as Instance), addressOf(before));
   });
 
-  it('stops and starts it as the spec says', async () => {
+  it('stops and starts an instance according to its spec', async () => {
     const patch = (running: boolean): Promise<unknown> =>
       agent.ask({ verb: 'patch', resource: instances, name: web, patch: { spec: { running } } });
     await patch(false);

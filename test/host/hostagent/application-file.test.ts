@@ -8,7 +8,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { findLaunch } from '../../../src/hostagent/instance/lxc/application/prepare-launch.ts';
 
-describe('host: what a disk says of its application', () => {
+describe("host: the application config file on a container's root disk", () => {
   let rootfs: string;
   let commands: CommandBroker;
   const file = (): string => join(rootfs, applicationFile);

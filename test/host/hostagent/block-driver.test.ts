@@ -24,7 +24,7 @@ import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
 const signal = new AbortController().signal;
 
-describe('host: hostagent: volumes that are disks', function () {
+describe('host: hostagent: volumes backed by block devices', function () {
   this.timeout(120_000);
   let test: TestHost;
   let broker: CommandBroker;
@@ -70,7 +70,7 @@ describe('host: hostagent: volumes that are disks', function () {
   describeTransfer('disks to dir', disks, directories);
   describeTransfer('dir to disks', directories, disks);
 
-  it('receives more than a volume holds by default', async () => {
+  it('receives a volume that is larger than the default volume size', async () => {
     await apply(directories(), { action: 'createVolume', volume: { name: sent, from: { kind: 'nothing' } } });
     const sum = await runInVolume(directories(), sent, 'yes | head -c 40M >large; cksum large');
     await transferOnce(directories(), disks(), false);

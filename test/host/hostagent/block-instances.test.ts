@@ -11,7 +11,7 @@ const waitMs = 60_000;
 const web = { namespace: 'default', name: 'web' };
 const data = { namespace: 'default', name: 'data' };
 
-describe('host: a container whose volumes are disks', function () {
+describe('host: a container whose volumes are block devices', function () {
   this.timeout(150_000);
   let host: TestHost;
   let agent: TestAgent;
@@ -80,7 +80,7 @@ describe('host: a container whose volumes are disks', function () {
     await resize('48MiB');
   });
 
-  it("restores only once a snapshot that exceeds the disk's size", async () => {
+  it("does not repeat the restore of a snapshot that exceeds the disk's size", async () => {
     const { uid = '' } = (await until('Stopped'))?.metadata ?? {};
     const { apiVersion, kind } = snapshots;
     const of = { kind: 'Instance', name: 'web' };
@@ -107,7 +107,7 @@ describe('host: a container whose volumes are disks', function () {
     assert.equal(await run('cat /letter /srv/letter'), 'one\ntwo\n');
   });
 
-  it('leaves no disk and no mount', async () => {
+  it('leaves no block device and no mount after its deletion', async () => {
     await agent.ask({ verb: 'delete', resource: instances, name: web });
     await agent.ask({ verb: 'delete', resource: storageVolumes, name: data });
     await eventually(

@@ -252,7 +252,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         });
       }
 
-      it('shares an address by ports, and spreads over the targets that are ready', async () => {
+      it('shares a listen address by port, and balances traffic across the ready targets', async () => {
         await stage.apply(none, [
           served(listen4, ['web', 'cache'], { ports: [{ port: 443, targetPort: 80 }] }),
           served(listen4, ['db'], { ports: [{ port: 8000, endPort: 8010, protocol: 'UDP' }] }),
@@ -270,7 +270,7 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         );
       });
 
-      it('sends a port to its own target, and the other ports to the usual one', async () => {
+      it('forwards a listed port to its own target, and all other ports to the default target', async () => {
         const ports = [{ port: 443, targetPort: 80, targetAddress: cast.db.ipv4 }];
         const both = served(listen4, ['web', 'db'], { ports, otherPorts: true });
         await stage.apply(none, [{ ...both, spec: { ...both.spec, targets: [{ instance: 'web' }] } }]);

@@ -67,7 +67,7 @@ describe('host: bridges', () => {
     await host.remove(network);
   });
 
-  it('take a MAC address from a NIC that was refused it, when its owner arrives', async () => {
+  it("move a MAC address from a NIC whose reservation was refused to its owner's NIC when that is attached", async () => {
     using lab = openBridgeLab(broker, 1);
     const [host = assert.fail()] = lab.hosts;
     const network = buildNetwork('lan', { uid: 'u1', status: { ipv4Address: '10.9.0.1/24' } });
@@ -88,7 +88,7 @@ describe('host: bridges', () => {
     await host.remove(network);
   });
 
-  describe('by themselves', function () {
+  describe('standalone bridges', function () {
     this.bail(true);
     let lab: BridgeLab;
     const status = { ipv4Address: '10.9.0.1/24', ipv6Address: 'fd42:9::1/64' };

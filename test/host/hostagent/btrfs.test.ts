@@ -31,7 +31,7 @@ const sizeBytes = 256 * 1024 * 1024;
 const run = (program: string, ...args: readonly string[]): string =>
   execFileSync(program, args, { encoding: 'utf8' }).trim();
 
-describe('host: hostagent: what a btrfs pool lies on', function () {
+describe('host: hostagent: a btrfs pool and its backing storage', function () {
   this.timeout(60_000);
   let test: TestHost;
   let broker: CommandBroker;
@@ -238,7 +238,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     }
   });
 
-  it('leaves a file beside its own alone', async () => {
+  it('does not touch an unrelated file next to its loop file', async () => {
     const pool = build('beside');
     writeFileSync(`${pool.source}.new`, 'not ours');
     await apply(pool, create, remove);
@@ -347,7 +347,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await apply(pool, remove);
   });
 
-  it('keeps and brings back subvolumes that were made inside, and deletes them with the rest', async () => {
+  it('preserves and restores nested subvolumes, and deletes them with their volume', async () => {
     const pool = build('nested');
     const web = { volume: 'default_web_1', snapshot: 'a' };
     await apply(pool, create, createVolume('default_web_1'));
@@ -383,7 +383,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     await assert.rejects(apply(build('proc', '/proc/sys'), create), /is on proc, not on btrfs/);
   });
 
-  describe('a disk', () => {
+  describe('a btrfs pool on a block device', () => {
     let disk = '';
     const file = (): string => join(test.dataDir, 'disk');
 
@@ -419,7 +419,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       await apply(build('next', disk), create, remove);
     });
 
-    it('is not mistaken for the disk that another member has of the same pool', async () => {
+    it("does not mistake another member's disk of the same pool for the local disk", async () => {
       const pool = build('disk', disk);
       await apply(pool, create);
       run('umount', join(pools, 'disk'));

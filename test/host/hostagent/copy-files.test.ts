@@ -55,7 +55,7 @@ describe('host: hostagent/storage/copy-files', function () {
   it('fails if cp is killed after a file has vanished', () =>
     assert.rejects(copyWhile('rm tree/small; prlimit --pid "$1" --fsize=4096 --core=0'), /cp ended with/));
 
-  it('corrects a first pass that saw another directory under the same name', async () => {
+  it('corrects a first copy pass that read a different directory at the same path', async () => {
     using stack = new DisposableStack();
     const test = stack.adopt(await createTestHost('copy'), (one) => one.dispose());
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());

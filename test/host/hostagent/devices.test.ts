@@ -155,7 +155,7 @@ describe('host: devices', function () {
     await untilSays(['ls', '/srv/all'], '');
   });
 
-  it("maps the container's root to nobody in a host directory, unless IDs are shifted", async () => {
+  it('maps the container\'s root to the user "nobody" in a host directory, unless IDs are shifted', async () => {
     await plug('all', disk('/srv/all', share));
     await untilSays(['cat', '/srv/all/films/one.txt'], 'a film');
     assert.equal(tries('touch', '/srv/all/by-nobody'), '');
@@ -184,7 +184,7 @@ describe('host: devices', function () {
     await untilReady();
   };
 
-  it("follows an administrator's link in a grant, and none that a tenant can have made", async () => {
+  it("follows an administrator's symlink in a granted path, but no symlink that a tenant could have created", async () => {
     await plug('all', disk('/srv/all', share, { shifted: true }));
     await untilSays(['cat', '/srv/all/films/one.txt'], 'a film');
     assert.equal(tries('ln', '-s', at('outside'), '/srv/all/planted'), '');
@@ -237,7 +237,7 @@ describe('host: devices', function () {
     assert(existsSync(foreign));
   });
 
-  it('no instance can replace a directory on the way to a pool', async () => {
+  it('no instance can replace a parent directory of a pool', async () => {
     const createPool = async (name: string, source: string) => {
       await tenants.create(storagePools, name, {
         spec: { driver: 'dir', members: [{ name: 'm1', source }] },
@@ -298,7 +298,7 @@ describe('host: devices', function () {
     assert(!readFileSync(`/proc/${pid}/mounts`, 'utf8').includes(' /twice/'));
   });
 
-  it('a device node works inside, and only one that is allowed', async () => {
+  it('a device node works inside the container only if it is allowed', async () => {
     await plug('null', { type: 'unix-char', unixDevice: { source: '/dev/null', path: '/dev/nothing' } });
     await untilSays(['stat', '-c', '%F %t:%T %u %a', '/dev/nothing'], 'character special file 1:3 0 660');
     assert.equal(tries('sh', '-c', 'echo gone >/dev/nothing; cat /dev/nothing'), '');
@@ -398,7 +398,7 @@ describe('host: devices', function () {
     await patch('web', { devices: Object.fromEntries(Object.keys(devices).map((name) => [name, null])) });
   });
 
-  it('a NIC comes, is held to a rate, and goes while the instance runs', async () => {
+  it('attaches, rate-limits and detaches a NIC while the instance runs', async () => {
     await plug('eth1', { type: 'nic', nic: { network: 'muster0' } });
     await untilSays(['cat', '/sys/class/net/eth1/operstate'], 'up');
     const slow = { network: 'muster0', ingressLimit: '8Mbit', egressLimit: '16Mbit' };
@@ -412,7 +412,7 @@ describe('host: devices', function () {
     assert.equal((await untilReady()).status?.pid, web.pid);
   });
 
-  it('isolated NICs reach all but one another', async () => {
+  it('port-isolated NICs reach everything except other isolated NICs', async () => {
     const devices = { eth0: { type: 'nic', nic: { network: 'muster0', isolated: true, queueLength: 77 } } };
     const one = await tenants.startInstance('red', 'one', { devices });
     const other = await tenants.startInstance('red', 'other', { devices });
@@ -605,7 +605,7 @@ describe('host: devices', function () {
     await eventually(read, (said) => said !== '');
   });
 
-  it('cloud-init finds its seed, which nobody but root inside can read', async () => {
+  it("cloud-init finds its seed, which only the container's root can read", async () => {
     const cloudInit = { userData: '#cloud-config\nhostname: other\n' };
     const seeded = await tenants.startInstance('blue', 'seeded', { cloudInit });
     const directory = '/var/lib/cloud/seed/nocloud-net';

@@ -42,7 +42,7 @@ describe('host: hostagent: the space of root disks', function () {
     assert.deepEqual([...spaces], [[mounted, space]]);
   });
 
-  it('is reported for other pools while one hangs, which is queried only once', async () => {
+  it('is reported for other pools while one pool hangs, and the hanging pool is queried only once', async () => {
     mkdirSync(rootIn('content'), { recursive: true });
     const disk = await mountHangingDisk(join(directory, 'content'), join(directory, 'hanging'));
     let runs = 0;

@@ -229,7 +229,7 @@ describe('host: hostagent drivers', function () {
     await host.storage.dir.apply(pool, { action: 'deletePool' }, signal);
   });
 
-  it('dir refuses a directory with something in it', async () => {
+  it('dir refuses a directory that is not empty', async () => {
     const { host, test } = open();
     const source = join(test.dataDir, 'mine');
     mkdirSync(source);
@@ -280,7 +280,7 @@ describe('host: hostagent drivers', function () {
     reopen: () => open().host.networks.bridge,
   }));
 
-  it('bridge leaves an interface alone that is not ours', async () => {
+  it('bridge does not touch an interface that Muster did not create', async () => {
     const { host, test } = open();
     test.run('ip', 'link', 'add', 'dev', 'theirs0', 'type', 'bridge');
     const theirs = { ...network, name: 'theirs0', uid: 'n2', interface: 'theirs0' };
@@ -689,7 +689,7 @@ describe('host: hostagent drivers', function () {
       await host.instances.apply({ action: 'delete', name: spec.name }, signal);
     });
 
-    it('lxc starts a volume on btrfs, whose files belong to root inside and to nobody on the host', async () => {
+    it('lxc starts a volume on btrfs, whose files belong to root inside and to an unprivileged ID on the host', async () => {
       const { host } = open();
       const { btrfs } = host.storage;
       const own = { ...volume(), name: 'default_fast_1' };
@@ -725,7 +725,7 @@ describe('host: hostagent drivers', function () {
     });
   });
 
-  describe('afterwards', () => {
+  describe('after the driver tests have cleaned up', () => {
     it('neither a file nor a mount of a btrfs pool is left', () => {
       const { pools } = open().host.places;
       assert.deepEqual(

@@ -91,7 +91,7 @@ describe('host: files of a container', function () {
   });
 
   for (const state of ['Stopped', 'Running'] as const) {
-    describe(`that is ${state}`, () => {
+    describe(`files of a container that is ${state}`, () => {
       before(async () => {
         if (state === 'Running')
           await host.instances.apply({ action: 'start', name, attachments: {} }, signal);
@@ -129,7 +129,7 @@ describe('host: files of a container', function () {
         gone.abort();
       });
 
-      it('follows links inside, and none to the host', async () => {
+      it('follows symlinks within the container, but never to the host', async () => {
         writeFileSync(join(test.dataDir, 'secret'), 'of the host');
         rmSync(join(rootfs, 'srv', 'out'), { force: true });
         symlinkSync(join(test.dataDir, 'secret'), join(rootfs, 'srv', 'out'));
@@ -237,7 +237,7 @@ describe('host: files of a container', function () {
         assert.partialDeepStrictEqual((await get('/srv/owned/passwd')).entry, { user: 1234, group: 2345 });
       });
 
-      it('refuses a hard link that leads out, and keeps the file of that name', async () => {
+      it('refuses a hard link that points outside the target, and keeps the existing file of that name', async () => {
         const unpack = { action: 'unpack', path: '/srv/linked' } as const;
         const tree = join(test.dataDir, `links-${state}`);
         mkdirSync(tree);
@@ -249,7 +249,7 @@ describe('host: files of a container', function () {
         assert.equal(String((await get('/srv/linked/b')).rest), 'kept');
       });
 
-      it('keeps the owner and mode of a file that a tree replaces', async () => {
+      it('keeps the owner and mode of a file that a recursive upload replaces', async () => {
         const path = '/srv/kept';
         const pack = (mode: string) => execFileSync('tar', ['c', `--mode=${mode}`, '-C', '/', 'etc/passwd']);
         await work({ action: 'unpack', path, owner: { user: 3, group: 4 } }, pack('600'));

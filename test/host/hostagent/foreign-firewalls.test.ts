@@ -81,7 +81,7 @@ const cases: readonly (readonly [name: string, script: string, said?: RegExp])[]
   ],
 ];
 
-describe('host: firewalls of others', function () {
+describe('host: third-party firewalls', function () {
   this.timeout(30_000);
   let broker: ReturnType<typeof createCommandBroker>;
   let host: TestHost;

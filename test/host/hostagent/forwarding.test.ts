@@ -111,7 +111,7 @@ describe('host: what is forwarded to an instance', function () {
     assert.throws(() => tenants.host.run('busybox', 'ping', '-c1', '-W1', '192.0.2.99'));
   });
 
-  it('lets a NIC answer for an address of its own subnet that is granted by itself', async () => {
+  it('lets a NIC use an additional, individually granted address of its own subnet', async () => {
     tenants.within(web, 'ip', 'addr', 'add', '10.91.172.222/32', 'dev', 'eth0');
     await untilFetches(far, '10.91.172.222', `80 ${far.address}`);
   });
@@ -161,7 +161,7 @@ describe('host: what is forwarded to an instance', function () {
     await untilFetches(far, '10.91.173.1:8255', '80 127.0.0.1');
   });
 
-  it('takes a wildcard for the address of the NIC with nat, and serves loopback', async () => {
+  it("resolves a NAT proxy's wildcard target to the NIC's address, and supports listening on loopback", async () => {
     await plug(proxy('tcp:0.0.0.0:8000', 'tcp:0.0.0.0:80', true));
     await untilFetches(far, '10.91.173.1:8000', `80 ${far.address}`);
     await plug(proxy('tcp:127.0.0.1:8000', 'tcp:0.0.0.0:81', true));
@@ -212,7 +212,7 @@ describe('host: what is forwarded to an instance', function () {
       },
     });
 
-  it('refuses nat to an address that a NIC reserves while a neighbour has it', async () => {
+  it('refuses a NAT proxy to an address that a NIC reserves while another instance holds it', async () => {
     const near = await tenants.startInstance('blue', 'near', {
       devices: { eth0: nicInfo({ network: 'muster1' }) },
     });
@@ -237,7 +237,7 @@ describe('host: what is forwarded to an instance', function () {
     });
   }
 
-  it('keeps nat to its own address while another device is refused', async () => {
+  it("keeps a NAT proxy to the instance's own address while another device is refused", async () => {
     await patch('blue', 'web', { devices: { denied: proxy('tcp:0.0.0.0:9', 'tcp:127.0.0.1:9') } });
     await untilSays('blue', 'web', /not allow blue\/web the address/);
     await untilFetches(far, '10.91.173.1:8001', `81 ${far.address}`);
@@ -251,7 +251,7 @@ describe('host: what is forwarded to an instance', function () {
     await untilHost('nft list ruleset', (said) => said.includes('8000 : fd42:172::10 . 80'));
   });
 
-  it('removes a route with its grant or its setting, and nat with the instance', async () => {
+  it('removes a route when its grant or setting is removed, and NAT rules with their instance', async () => {
     const spec = { grants: [{ instances: ['*'], routes: ['192.0.2.0/24'] }] };
     await tenants.agent.ask({
       verb: 'patch',

@@ -10,7 +10,7 @@ import { createTestHost, eventually, type TestAgent, type TestHost } from '../..
 
 const waitMs = 40_000;
 
-describe('host: the guard of run leases', function () {
+describe("host: the guard process that enforces instances' run leases", function () {
   this.timeout(90_000);
   let host: TestHost;
   let agent: TestAgent;

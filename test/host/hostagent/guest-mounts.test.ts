@@ -56,7 +56,7 @@ describe("host: the scripts that mount a VM's shared directories", () => {
     };
   }
 
-  it('keep nested directories mounted when the outer one comes and goes', async () => {
+  it('keep nested directories mounted when the outer directory is attached and detached', async () => {
     const vm = openGuest();
     const outer = share('srv/');
     const inner = share('srv/in');
@@ -74,7 +74,7 @@ describe("host: the scripts that mount a VM's shared directories", () => {
     assert.equal(vm.guest.deliveries, 0);
   });
 
-  it('have the files below a directory delivered again', async () => {
+  it('trigger redelivery of injected files when a parent directory is attached or detached', async () => {
     const outer = share('srv');
     const files = join(root, 'srv/secrets');
     const vm = openGuest([files]);

@@ -32,7 +32,7 @@ describe('host: hostagent: the jail of a virtual machine', () => {
   });
   afterEach(() => rm(work, { recursive: true }));
 
-  it('lets QEMU neither give its tap the address of a neighbour nor leave it behind', async () => {
+  it('lets QEMU neither change the MAC address of its tap device nor make the device persistent', async () => {
     const jail = { directory, ids, storedAs: ids.base };
     const { program, args } = inJail(
       jail,
@@ -47,7 +47,7 @@ describe('host: hostagent: the jail of a virtual machine', () => {
     });
   });
 
-  it('lets qemu-img put no link where root mounts the volume', async () => {
+  it('does not let qemu-img create a symlink where root mounts the volume', async () => {
     using cleanUp = new DisposableStack();
     const broker = cleanUp.adopt(createCommandBroker(silentLogger), (made) => made.close());
     const attack = ['sh', '-c', 'rmdir rootfs; ln -s /etc rootfs; touch rootfs.done'];

@@ -183,7 +183,7 @@ describe('host: a live change gives the same result as a boot', function () {
     }
   });
 
-  it('keeps a mount whose path leads below the new one through a link', async () => {
+  it('keeps a mount whose path resolves through a symlink to a location below a new mount', async () => {
     run('mkdir -p /real; ln -s /real /link');
     const inner = disk('/link/in', join(share, 'a'));
     await change({ devices: { inner } });
@@ -201,7 +201,7 @@ describe('host: a live change gives the same result as a boot', function () {
     );
   });
 
-  it('leaves a nested mount alone, and reports it, if the new mount has no place for it', async () => {
+  it('keeps a nested mount, and reports it, if the new parent mount has no mount point for it', async () => {
     const inner = disk('/srv/no-place', join(share, 'a'));
     await change({ devices: { inner } });
     await change(
@@ -212,7 +212,7 @@ describe('host: a live change gives the same result as a boot', function () {
     assert.equal(run('cat /srv/no-place/mark'), 'a');
   });
 
-  it('boots although a mount has no place for the socket of a proxy, and reports it', async () => {
+  it("boots although a proxy's socket cannot be created in a mount, and reports it", async () => {
     const proxy = { bind: 'instance', listen: 'unix:/srv/p.sock', connect: 'tcp:127.0.0.1:8090' } as const;
     const outer = disk('/srv', join(share, 'b'), { readOnly: true });
     await change({ devices: { outer, socket: { type: 'proxy', proxy } } }, hasFailed);
@@ -220,7 +220,7 @@ describe('host: a live change gives the same result as a boot', function () {
     assert.match(await readStatus(), /listening at unix:\/srv\/p.sock: Read-only/);
   });
 
-  it('mounts again what an interrupted detach has taken along', async () => {
+  it('remounts a nested mount that an interrupted detach of its parent has unmounted', async () => {
     const inner = disk('/secrets/in', join(share, 'a'));
     await change({ devices: { inner } });
     const before = viewInside(tenants.host, pid);
@@ -230,7 +230,7 @@ describe('host: a live change gives the same result as a boot', function () {
     assert.deepEqual(viewInside(tenants.host, pid), before);
   });
 
-  it('holds a second mount at the same path until a restart, and detaches the right one', async () => {
+  it('defers a second mount at the same path until a restart, and detaches the correct mount', async () => {
     const first = disk('/same', join(share, 'a'));
     const second = disk('/same/', join(share, 'b'));
     await change({ devices: { first } });
@@ -244,12 +244,12 @@ describe('host: a live change gives the same result as a boot', function () {
     assert.equal(readFileSync(`/proc/${pid}/mounts`, 'utf8').split(' /same ').length, 2);
   });
 
-  it('opens a standard node that is the source of a disk', async () => {
+  it('lets the container read a standard device node (/dev/zero) that is the source of a disk', async () => {
     await change({ devices: { zero: disk('/mnt/zero', '/dev/zero') } });
     assert.equal(run('head -c 3 /mnt/zero | wc -c'), '3');
   });
 
-  it('refuses any other node as the source of a disk, but still boots with it, unable to open it', async () => {
+  it('refuses a non-standard device node as a disk source; the container boots but cannot open it', async () => {
     await change({ devices: { node: disk('/mnt/node', join(share, 'node')) } }, hasFailed);
     assert.match(await readStatus(), /is a device node.*unix-char/);
     await restart();

@@ -46,7 +46,7 @@ function startQemu(cwd: string, ...more: readonly string[]) {
   };
 }
 
-describe('emulated memory', function () {
+describe('the memory of an emulated VM', function () {
   this.timeout(90_000);
 
   it('loses no write while it is copied in several rounds', async () => {

@@ -41,7 +41,7 @@ describe("host: a virtual machine's platform", () => {
   after(() => machine.close());
 
   // The model max stands in for host, which needs KVM.
-  it('reduces the CPU of a richer member to the one that the guest booted with', async () => {
+  it('limits the CPU features on a more capable member to those that the guest booted with', async () => {
     const broker = createCommandBroker(silentLogger);
     const expand = (isNesting: boolean) => expandHostCpu(broker, { accelerator: 'tcg', isNesting }, signal);
     const [own, nesting] = await Promise.all([expand(false), expand(true)]).finally(() => broker.close());
@@ -56,7 +56,10 @@ describe("host: a virtual machine's platform", () => {
       // QEMU 10 reports family 0 for max, and then chooses the model itself.
       numbers: { ...own.numbers, family: 6, model: 42 },
     };
-    const option = formatCpuArgument({ accelerator: 'kvm', own, resumed: { cpu: booted } }).replace(/^host/, 'max');
+    const option = formatCpuArgument({ accelerator: 'kvm', own, resumed: { cpu: booted } }).replace(
+      /^host/,
+      'max',
+    );
     const reads = ['aes', 'svm', 'sse2', 'model'].map((property) => ({
       execute: 'qom-get',
       arguments: { path: '/machine/unattached/device[0]', property },

@@ -75,7 +75,7 @@ describe('host: a virtual machine', () => {
     await memoryOf(there).receive(name, { open, report: () => undefined }, signal);
   }
 
-  it('keeps a VM paused until the last of two copies has ended', async () => {
+  it('keeps a VM paused until the last of two concurrent disk copies has ended', async () => {
     await here.desired();
     const endFirst = await beginCopy();
     const endSecond = await beginCopy();
@@ -165,7 +165,7 @@ describe('host: a virtual machine', () => {
     }
   });
 
-  it('is saved by a host that shuts down, however little time it has for a shutdown', async () => {
+  it('has its state saved at a host shutdown, however short the shutdown timeout is', async () => {
     await here.desired({ keepsMemory: true });
     const records = { get: () => Promise.resolve(undefined) };
     await stopInstances(
@@ -192,7 +192,7 @@ describe('host: a virtual machine', () => {
     assert.equal((await here.monitor.list('query-memory-devices', {}, signal)).length, 1);
   });
 
-  it('moves frozen after it was saved, with its disk', async () => {
+  it('moves with its disk while frozen, after its memory was saved', async () => {
     await freezeAndSave();
     await writeFile(join(here.rootfs, 'root.img'), 'written', { flag: 'r+' });
     await sendOver();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ChangeTrackedSnapshot } from '../../../src/hostagent/storage/change-tracked-snapshot.ts';
 import { openDiskBackups } from '../../support/contracts/disk-backups.ts';
 
-describe('host: hostagent: a backup in pieces', function () {
+describe('host: hostagent: a chunked incremental backup', function () {
   this.timeout(120_000);
   let backups: Awaited<ReturnType<typeof openDiskBackups>>;
   let snapshot: ChangeTrackedSnapshot;
@@ -32,7 +32,7 @@ describe('host: hostagent: a backup in pieces', function () {
     };
   });
 
-  it('finds a change that the pool has missed, reports it, and reads everything', async () => {
+  it("detects a change that the pool's change tracking missed, reports it, and reads the entire disk", async () => {
     // With 1,000 windows, the sample has one of them.
     const write = (pattern: number) =>
       run(
@@ -49,7 +49,7 @@ describe('host: hostagent: a backup in pieces', function () {
     await backups.runInRestored(saved, `qemu-img compare -f raw -F raw disk ${snapshot.rootfs}/disk`);
   });
 
-  it('reads everything if its list of pieces is damaged, or its baseline is gone', async () => {
+  it('reads the entire disk if its chunk list is damaged or its baseline is gone', async () => {
     run('head -c 5M /dev/urandom >large');
     await save();
     run(`for file in ${backups.directory}/work/disks/*/*/state; do echo x >>"$file"; done`);
@@ -67,7 +67,7 @@ describe('host: hostagent: a backup in pieces', function () {
     await assert.rejects(backups.read({ ...saved, restic: { ...restic, pieces } }), /checksum mismatch/);
   });
 
-  it('leaves a disk with a very long path to tar, and says why', async () => {
+  it('falls back to a full tar backup for a disk with a very long path, and reports why', async () => {
     run(`mkdir -p ${`${'d'.repeat(250)}/`.repeat(15)}`);
     assert.equal(await backups.saveOpened(snapshot), undefined);
     assert.match(

@@ -10,7 +10,7 @@ import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
-describe('host: hostagent: the health of what a directory lies on', function () {
+describe("host: hostagent: the health of a directory's backing storage", function () {
   this.timeout(60_000);
   let test: TestHost;
   let broker: CommandBroker;

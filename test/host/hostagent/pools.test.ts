@@ -14,7 +14,7 @@ import { createTestHost, eventually, type TestAgent, type TestHost } from '../..
 const apiVersion = musterApiVersion;
 
 /** What happens to the disks of pools on a real host, and what must not happen to everything else. */
-describe('host: hostagent: pools whose disks are in trouble', function () {
+describe('host: hostagent: pools with failing disks', function () {
   this.timeout(240_000);
   let host: TestHost;
   let agent: TestAgent;

@@ -30,10 +30,10 @@ const streams: DiskStreams = {
   },
 };
 
-describe('host: hostagent: a raw disk in a pool with streams', function () {
+describe('host: hostagent: a raw disk in a pool with native send streams', function () {
   this.timeout(120_000);
 
-  it('travels as a second stream, in a format that an earlier release does not take', async () => {
+  it('is sent as a second stream, in a format that an earlier release does not accept', async () => {
     using stack = new DisposableStack();
     const commands = stack.adopt(createCommandBroker(silentLogger), (one) => one.close());
     const test = stack.adopt(await createTestHost('streams'), (one) => one.dispose());

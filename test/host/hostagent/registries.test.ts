@@ -181,7 +181,7 @@ describe('host: images of a registry', () => {
   });
 
   for (const tls of [undefined, createSelfSigned()]) {
-    it(`pulls over ${tls ? 'https' : 'http'} through a proxy, which opens no other server`, async () => {
+    it(`pulls over ${tls ? 'https' : 'http'} through a proxy, without gaining access to any other server`, async () => {
       const credentials = { username: 'ann', password: 'hunter2' };
       await using proxy = await startTinyproxy({ login: credentials, hosts: '127.0.0.1 oci.muster.test' });
       using _ = useProxySettings(() => ({
@@ -222,7 +222,7 @@ describe('host: images of a registry', () => {
     await assert.rejects(find('other'), /no image for linux\/amd64, only for: linux\/arm64, linux\/s390x/);
   });
 
-  describe('hostile', () => {
+  describe('pulling from a hostile registry', () => {
     for (const host of ['127.0.0.1', '0.0.0.0']) {
       const elsewhere = (): string => `${stranger.url.replace('127.0.0.1', host)}/secret`;
       const refusal = host === '0.0.0.0' ? /0\.0\.0\.0 is not on the public Internet/ : /connection refused/;
@@ -240,7 +240,7 @@ describe('host: images of a registry', () => {
       });
     }
 
-    it('reads and writes nothing of the host, wherever names and links lead', async () => {
+    it("reads and writes no host file, wherever a layer's paths and links point", async () => {
       const open = join(directory, 'open');
       mkdirSync(open);
       writeFileSync(join(open, 'file'), 'of the host');

@@ -11,7 +11,7 @@ import { createTestHost, eventually, type TestHost } from '../../support/host/te
 
 const signal = new AbortController().signal;
 
-describe('host: sessions in a container', function () {
+describe('host: exec sessions in a container', function () {
   this.timeout(60_000);
   let test: TestHost;
   let broker: CommandBroker;
@@ -69,7 +69,7 @@ describe('host: sessions in a container', function () {
     test.dispose();
   });
 
-  it('gives a program the environment of the instance, and what was asked for', async () => {
+  it("gives a program the instance's environment and the requested variables", async () => {
     const { stdout } = await run('env', { environment: { SHAPE: 'square' } });
     const variables = stdout.trim().split('\n').toSorted();
     assert.deepEqual(variables, [
@@ -93,7 +93,7 @@ describe('host: sessions in a container', function () {
     assert.deepEqual(stdout, '1000\n1001\n1001\n/tmp\nthere\n');
   });
 
-  it('lets nothing of the host through but the streams, and no more rights than the instance has', async () => {
+  it('inherits only the standard streams from the host, and has no more privileges than the instance', async () => {
     const { stdout } = await run('ls -l /proc/self/fd; hostname; id -u');
     // The last descriptor is that of the listing itself.
     assert.match(stdout, /^total 0\n.* 0 -> pipe:.*\n.* 1 -> pipe:.*\n.* 2 -> pipe:.*\n.* 3\b.*\nweb\n0\n$/);

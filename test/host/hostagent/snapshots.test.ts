@@ -82,7 +82,7 @@ for (const [driver, subnet] of [
       assert.equal((await untilReady('web'))?.status?.pid, status?.pid);
     });
 
-    it('keeps the files of one moment, however much is written', async () => {
+    it('takes a point-in-time snapshot despite continuous writes', async () => {
       // A round writes the same number to all of them, and a copy takes its time from each to the next.
       const directories = Array.from({ length: 6 }, (_, index) => `/srv/${index}`);
       const fill = `for f in ${directories.join(' ')}; do mkdir -p $f; head -c 20000000 /dev/zero >$f/much; done`;
@@ -168,7 +168,7 @@ for (const [driver, subnet] of [
       );
     });
 
-    it('leaves nothing of one that is deleted while it is taken', async () => {
+    it('leaves no data of a snapshot that is deleted while it is being taken', async () => {
       await take('web.hasty');
       while ((await getSnapshot('web.hasty'))?.status?.conditions === undefined)
         await new Promise(setImmediate);

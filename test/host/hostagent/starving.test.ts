@@ -8,7 +8,7 @@ import { openTenants, type Running, type Tenants } from '../../support/host/tena
 const mebibyte = 1024 ** 2;
 
 /** What root of one container can take from the host and from the other containers. */
-describe('host: an instance that takes all it can get', function () {
+describe("host: an instance that tries to exhaust the host's resources", function () {
   this.timeout(60_000);
   let tenants: Tenants;
   let greedy: Running;

@@ -26,7 +26,7 @@ import {
 const blockBytes = 65_536;
 const recordBytes = 64;
 
-describe('host: hostagent: the blocks of a disk', function () {
+describe('host: hostagent: block-level disk transfers', function () {
   this.timeout(60_000);
   let broker: CommandBroker;
   let sessions: SessionRunner;
@@ -59,7 +59,7 @@ describe('host: hostagent: the blocks of a disk', function () {
   const send = (digests: Readable, signal: AbortSignal) =>
     streamCommandOutput(sessions, buildSendBlocksCommand(join(directory, 'from')), signal, digests);
 
-  it('take no more space than at their source', async () => {
+  it('use no more space on the target than on the source', async () => {
     scatter(diskOf('from'), 100);
     writeFileSync(diskOf('to'), Buffer.alloc(50 * blockBytes, 'old'));
     await receive(send);

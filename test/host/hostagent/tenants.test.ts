@@ -226,7 +226,7 @@ describe('host: tenants on one network', function () {
     assert(pings(red, gateway));
   });
 
-  it('an address that another has cannot be reserved', async () => {
+  it('refuses to reserve an address that another instance holds', async () => {
     const nic = { network: 'muster0', ipv4Address: blue.address };
     await tenants.createInstance('red', 'thief', { devices: { eth0: { type: 'nic', nic } } });
     const thief = await tenants.until('red', 'thief', ({ status }) =>

@@ -150,7 +150,7 @@ describe('host: hostagent: transfers', function () {
       );
     });
 
-    it(`${driver} notices bytes that were changed on the way`, async () => {
+    it(`${driver} detects bytes that were corrupted in transit`, async () => {
       await using pair = await prepare(driver, driver, 'echo pay 100 to Alice >letter');
       const forge = (chunk: Buffer): Buffer =>
         Buffer.from(chunk.toString('latin1').replace('pay 100', 'pay 900'), 'latin1');
@@ -186,7 +186,7 @@ describe('host: hostagent: transfers', function () {
     assert.equal(await runInVolume(to, received, report), first);
   });
 
-  it('notices a block of a disk that was changed on the way', async () => {
+  it('detects a disk block that was corrupted in transit', async () => {
     await using pair = await prepare('dir', 'dir', 'echo pay 100 >root.img');
     const forge = (chunk: Buffer): Buffer =>
       Buffer.from(chunk.toString('latin1').replace('pay 1', 'pay 9'), 'latin1');
@@ -210,7 +210,7 @@ describe('host: hostagent: transfers', function () {
     );
   });
 
-  it('brings the subvolumes that were made inside, which a stream leaves out', async () => {
+  it('transfers nested subvolumes, which a btrfs send stream omits', async () => {
     await using pair = await prepare(
       'btrfs',
       'btrfs',
@@ -263,7 +263,7 @@ describe('host: hostagent: transfers', function () {
   });
 
   for (const isChanging of [true, false]) {
-    it(`says in the first pass of a ${isChanging ? 'running' : 'stopped'} instance whether a directory can get its size`, async () => {
+    it(`reports in the first pass of a ${isChanging ? 'running' : 'stopped'} instance whether a dir pool can enforce the size`, async () => {
       await using pair = await prepare('dir', 'dir', 'echo some >file');
       const { from, to } = pair;
       const evaluate = (work: Promise<unknown>) =>
@@ -297,7 +297,7 @@ describe('host: hostagent: transfers', function () {
     return volumes.find(({ name }) => name === volume)?.rootfs ?? assert.fail();
   }
 
-  it('refuses to send privileged files to a receiver that makes no survey, and receives from such a sender', async () => {
+  it('refuses to send privileged files to an older peer that skips the file check, but receives from it', async () => {
     await using pair = await prepare('dir', 'dir', 'echo kept >f');
     const { from, to } = pair;
     const source: VolumeSource = (call, ...rest) => {
@@ -360,7 +360,7 @@ describe('host: hostagent: transfers', function () {
     assert.equal(readdirSync(copy).filter((name) => lstatSync(join(copy, name)).size > 0).length, 0);
   });
 
-  it('sends a volume though a neighbour has hostile subvolumes, and deletes those', async () => {
+  it('sends a volume although another volume has hostile subvolumes, and deletes those subvolumes', async () => {
     await using pair = await prepare('btrfs', 'btrfs', 'echo kept >letter');
     const { driver, pool } = pair.from;
     const volume = { name: 'other_hostile_1', from: { kind: 'nothing' } } as const;

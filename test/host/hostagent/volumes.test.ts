@@ -15,7 +15,7 @@ const waitMs = 60_000;
 const mebibyte = 1024 ** 2;
 const { apiVersion } = storageVolumes;
 
-describe('host: volumes of their own', function () {
+describe('host: a custom volume', function () {
   this.timeout(150_000);
   let host: TestHost;
   let agent: TestAgent;

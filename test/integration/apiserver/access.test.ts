@@ -50,7 +50,7 @@ describe('apiserver access over HTTPS', () => {
     assert.deepEqual(await ask({}, '/livez', { authorization: 'Bearer x' }), [401, 'Unauthorized']);
   });
 
-  it('knows a member by its certificate until its key is removed', async () => {
+  it('authenticates a member by its certificate until its key is removed', async () => {
     const member = await server.pki.issueMember('member-2');
     assert.deepEqual(await ask(member, '/apis/muster.dev/v1alpha1/members'), [200, undefined]);
     removedMember = 'member-2';
@@ -168,7 +168,7 @@ describe('apiserver access over HTTPS', () => {
     ]);
   });
 
-  it('serves connections that others have accepted, with bytes already read', async () => {
+  it('serves connections handed over by another listener, including the bytes already read', async () => {
     const listener = createServer((socket: Socket) => {
       socket.once('data', (hello) => {
         socket.pause();

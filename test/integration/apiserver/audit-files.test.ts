@@ -53,7 +53,7 @@ describe('apiserver/audit: reading the files', function () {
     assert.deepEqual((await readAll(rest.cursor)).read, [15_000]);
   });
 
-  it('reports that its file is gone, although another file has reused the inode', async () => {
+  it('reports that the log file being read is gone, although another file has reused the inode', async () => {
     await write(0, 10);
     const { cursor } = await readAll();
     writeFileSync(options.path, `${numbers(100, 20).map(line).join('\n')}\n`);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
-describe('apiserver: a member that is blocked', () => {
+describe('apiserver: a member that is blocked because its release is too old', () => {
   const state: { problem?: string } = {};
   let server: TestApiServer;
 

@@ -65,7 +65,7 @@ describe('apiserver: the bodies of requests', () => {
     assert.deepEqual(codes, [201, 413, 403]);
   });
 
-  it('names the first of many thousand problems', async () => {
+  it('reports only the first of many thousand validation errors', async () => {
     const admin = createTestClient(server.url, server.adminTls);
     const labels = Object.fromEntries(Array.from({ length: 20_000 }, (_, index) => [`/${index}`, '!']));
     const body = { metadata: { name: 'many', labels } };

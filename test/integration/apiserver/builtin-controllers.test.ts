@@ -87,7 +87,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     await eventually(`${configMaps}/child`, 404);
   });
 
-  it('lets an owner wait for its dependents', async () => {
+  it('delays the deletion of an owner until its dependents are gone', async () => {
     await createOwned('child', await createOwner());
     const { code, body } = await api.send('DELETE', `${configMaps}/owner`, {
       propagationPolicy: 'Foreground',
@@ -97,7 +97,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     assert.deepEqual([code, body.kind, child.code], [200, 'ConfigMap', 404]);
   });
 
-  it('leaves orphans alone', async () => {
+  it('does not garbage-collect orphaned dependents', async () => {
     await createOwned('child', await createOwner());
     await api.send('DELETE', `${configMaps}/owner`, { propagationPolicy: 'Orphan' });
     await eventually(`${configMaps}/owner`, 404);
@@ -115,7 +115,7 @@ describe('apiserver: controllers of the built-in kinds', () => {
     return server.store.commit({ conditions: [], operations: [{ kind: 'put', key, value }] });
   };
 
-  it('forgets old events', async () => {
+  it('deletes expired Events', async () => {
     await storeEvent('old', '2020-01-01T00:00:00Z');
     await storeEvent('new', new Date().toISOString());
     await eventually(`${events}/old`, 404);

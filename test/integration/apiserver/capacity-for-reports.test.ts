@@ -6,7 +6,7 @@ import { padToLimit } from '../../support/apiserver/pad-to-limit.ts';
 import { createTenant, type Tenant } from '../../support/apiserver/tenant.ts';
 import { buildInstance } from '../../support/workloads/instances.ts';
 
-describe('apiserver: an owner leaves capacity and time for the status', function () {
+describe("apiserver: a user's writes leave capacity for status updates", function () {
   this.timeout(120_000);
   let server: TestApiServer;
   let admin: TestClient;
@@ -30,7 +30,7 @@ describe('apiserver: an owner leaves capacity and time for the status', function
     await server.close();
   });
 
-  it('takes the status of an object with the most fields, and lets its owner make it smaller', async () => {
+  it('accepts a status update on an object at the field limit, and lets its owner shrink the object', async () => {
     await create('wide');
     await padToLimit(tenant.api, tenant.path('instances/wide'));
     const status = { member: 'n1', epoch: 1, runLease: { epoch: 1, revocation: '1' } };

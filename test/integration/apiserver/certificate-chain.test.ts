@@ -3,7 +3,7 @@ import { openApiConnection } from '../../../src/runtime/api-connection.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { createTestPki } from '../../support/certificates.ts';
 
-describe('apiserver: a stranger with a long chain of certificates', function () {
+describe('apiserver: an unauthenticated client with a long certificate chain', function () {
   this.timeout(120_000);
 
   it("does not leak the memory of a client's certificate chain", async () => {

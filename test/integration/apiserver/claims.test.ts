@@ -10,7 +10,7 @@ const instances = `${root}/namespaces/default/instances`;
 const move = { to: 'b', reason: 'Requested', phase: 'Copying' };
 const overwrite = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r' };
 
-describe('apiserver: claims', () => {
+describe('apiserver: exclusive claims on an instance by disruptive operations', () => {
   let server: TestApiServer;
   let admin: TestClient;
   let count = 0;
@@ -50,7 +50,7 @@ describe('apiserver: claims', () => {
     await server.close();
   });
 
-  it('shows the holder in the write that begins a disruption, and passes the claim on in the one that ends it', async () => {
+  it('sets the claim holder in the write that begins a disruption, and the next holder in the write that ends it', async () => {
     const name = await launch();
     const operation = { name: 'r1', uid: '1', action: 'Restart' };
     assert.equal((await claimAfter(name, { status: { operation } }))?.holder, 'operation r1');
@@ -70,7 +70,7 @@ describe('apiserver: claims', () => {
     assert.equal(await claimAfter(name, { status: { move: null } }), undefined);
   });
 
-  it('shows none while a member would leave it behind, but guards all the same', async () => {
+  it('records no claim at feature level 4, but still refuses a conflicting change', async () => {
     await setLevel(4);
     const name = await launch();
     assert.equal(await claimAfter(name, { status: { move } }), undefined);
@@ -135,7 +135,7 @@ describe('apiserver: claims', () => {
     assert.equal((JSON.parse((await pin('a')).text) as Instance).spec.placement?.member, 'a');
   });
 
-  it('counts kept MAC addresses as a change of the spec, and refuses malformed ones', async () => {
+  it('increments the generation when the MAC address annotation changes, and refuses a malformed value', async () => {
     const name = await launch();
     const keep = (text: string) =>
       change(name, { metadata: { annotations: { 'muster.dev/hwaddrs': text } } });

@@ -15,7 +15,7 @@ interface Line {
   readonly msg: string;
 }
 
-describe('apiserver and clients that do not wait', () => {
+describe('apiserver: clients that disconnect early', () => {
   const lines: Line[] = [];
   let server: TestApiServer;
 
@@ -53,7 +53,7 @@ describe('apiserver and clients that do not wait', () => {
     );
   }
 
-  it('log no error for an HTTP/2 stream that was reset', async () => {
+  it('logs no error for an HTTP/2 stream that was reset', async () => {
     const { caPem: ca, certPem: cert, keyPem: key } = server.adminTls;
     const session = connect(server.url, { ca, cert, key, servername: 'localhost' });
     await once(session, 'connect');
@@ -64,7 +64,7 @@ describe('apiserver and clients that do not wait', () => {
     session.destroy();
   });
 
-  it('log no error for an HTTP/1.1 connection that was closed', async () => {
+  it('logs no error for an HTTP/1.1 connection that was closed', async () => {
     const { caPem: ca, certPem: cert, keyPem: key } = server.adminTls;
     const heldBefore = heldReads;
     const asked = request(`${server.url}${path}`, { ca, cert, key, servername: 'localhost' });

@@ -11,7 +11,7 @@ interface Resource {
 }
 
 /** What Kubernetes' own conformance tests ask for, and nobody would think of. */
-describe('apiserver: what Kubernetes answers', () => {
+describe('apiserver: conformance with Kubernetes responses', () => {
   let server: TestApiServer;
   let api: TestClient;
 

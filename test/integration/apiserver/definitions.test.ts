@@ -72,7 +72,7 @@ const buildFarm = (name: string, fields: object = {}, more: object = {}) => ({
   ...more,
 });
 
-describe('apiserver definitions', function () {
+describe('apiserver: CustomResourceDefinitions', function () {
   this.timeout(60_000);
   let directory = '';
   let server: TestApiServer;
@@ -191,7 +191,7 @@ describe('apiserver definitions', function () {
     assert.match(text, /too many replicas for the limit/u);
   });
 
-  it('refuses a rule that does not compile, with its place', async () => {
+  it('refuses a CEL rule that does not compile, and reports its location', async () => {
     const broken = { ...spec, 'x-kubernetes-validations': [{ rule: 'self.nope > 1' }] };
     const schema = { openAPIV3Schema: { type: 'object', properties: { spec: broken } } };
     const { code, body } = await api.send(

@@ -47,7 +47,7 @@ describe('apiserver: devices that can never work', () => {
     for (const answer of answers) assert.match(answer, /devices\.x\.disk\.source.*device node.*unix-char/);
   });
 
-  it('accepts the nodes that every container has, and what else is in /dev', async () => {
+  it('accepts the standard container device nodes, and paths in /dev that are not device nodes', async () => {
     for (const source of ['/dev/null', '/dev/net/tun', '/dev/shm/x', '/dev/log', '/dev/disk/by-id', '/devel'])
       assert.equal(await createInstance({ devices: { x: disk(source) } }), 'accepted');
   });
@@ -62,14 +62,14 @@ describe('apiserver: devices that can never work', () => {
     it(`refuses ${JSON.stringify(devices)}`, async () =>
       assert.match(await createInstance({ devices }), want));
 
-  it('lets an instance that has such a disk be changed, but not get another', async () => {
+  it('lets an instance that already has a device node as a disk source be updated, but not add another', async () => {
     const metadata = { name: 'old', annotations: { [restoredFromAnnotation]: 'old' } };
     assert.equal(await createInstance(node, metadata), 'accepted');
     assert.equal(await patch('old', { running: false, devices: { y: disk('/srv', '/srv') } }), 'accepted');
     assert.match(await patch('old', { devices: { x: disk('/dev/kvm') } }), /device node/);
   });
 
-  it('lets such an instance be copied, renamed, imported and restored', async () => {
+  it('lets an instance with a device node as a disk source be copied, renamed, imported and restored', async () => {
     const upload = { name: 'upload', annotations: { [exportedAnnotation]: 'true' } };
     assert.equal(await create('Image', { source: { file: 'x.tar', member: 'm1' } }, upload), 'accepted');
     const origins = [

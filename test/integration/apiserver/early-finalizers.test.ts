@@ -48,7 +48,7 @@ describe('apiserver: finalizers that need no write of their own', () => {
     await server.close();
   });
 
-  it('holds an instance from the write that places it, and not before', async () => {
+  it('adds the finalizer to an instance in the write that places it, and not before', async () => {
     await create('web');
     assert.equal((await report('web', { observedGeneration: 1 })).metadata.finalizers, undefined);
     assert.deepEqual((await report('web', { member: 'a' })).metadata.finalizers, ['muster.dev/instance']);

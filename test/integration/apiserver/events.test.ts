@@ -27,7 +27,7 @@ describe('apiserver events', function () {
     await server.close();
   });
 
-  it('are the same in both groups', async () => {
+  it('are identical in the core and events.k8s.io API groups', async () => {
     await api.send('POST', old, {
       metadata: { name: 'one' },
       involvedObject: subject,
@@ -94,7 +94,7 @@ describe('apiserver events', function () {
     assert.match(refused.body.message, /note: Invalid value: "other": field is immutable/u);
   });
 
-  it('show the same table in both groups', async () => {
+  it('show the same table in the core and events.k8s.io API groups', async () => {
     const kubectl = createKubectl(directory, server.url, server.adminTls);
     const run = async (command: string): Promise<string> => (await kubectl.run(command.split(' '))).stdout;
     const rows = (text: string): string[] => text.split('\n').map((line) => line.replace(/^\S+ +/u, ''));

@@ -62,7 +62,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     'a Restriction': () => create('Restriction', 'default', {}),
   };
   for (const [what, write] of Object.entries(cases)) {
-    it(`refuses ${what} until all are upgraded`, async () => {
+    it(`refuses ${what} until all members are upgraded`, async () => {
       await setLevel(1);
       assert.match(
         await write(),
@@ -73,7 +73,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     });
   }
 
-  it('refuses a preallocated pool until all are upgraded', async () => {
+  it('refuses a preallocated pool until all members are upgraded', async () => {
     const spec = { driver: 'btrfs', btrfs: { preallocate: true } };
     const pool = { apiVersion, kind: 'StoragePool', metadata: { name: 'fast' }, spec };
     await setLevel(2);
@@ -129,7 +129,7 @@ describe('apiserver: what members of an earlier release would ignore', () => {
     });
   }
 
-  it('refuses to finish an upgrade that has not begun, or without an unknown member', async () => {
+  it('refuses to finish an upgrade that has not begun, or to exclude an unknown member from it', async () => {
     await setLevel(5);
     const finish = (wanted: object) => patchCluster({ upgradeHold: { finish: wanted } });
     assert.match(await finish({ level: 6 }), /^422 .*no member supports level 6/);

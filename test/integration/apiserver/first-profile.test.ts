@@ -30,7 +30,7 @@ describe('apiserver: the first profile of a namespace', () => {
     assert.equal(code, 201, text);
   }
 
-  it('is there as soon as the namespace is, with the disk and the NIC of the cluster’s own', async () => {
+  it('is created with the namespace, with the disk and the NIC of the cluster’s default profile', async () => {
     await create('/api/v1/namespaces', 'Namespace', { metadata: { name: 'blue' } });
     const { body } = await api.send('GET', `${profilesOf('blue')}/default`);
     assert.deepEqual(body.spec, { devices });

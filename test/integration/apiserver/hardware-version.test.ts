@@ -51,7 +51,7 @@ describe('apiserver: the hardware version of a VM', () => {
     await server.close();
   });
 
-  it('is 1 while a member would ignore it', async () => {
+  it('is 1 while any member runs a release that would ignore it', async () => {
     await setLevel(3);
     assert.equal(await apply('old', vm), undefined);
     assert.equal(await create('pinned', { ...vm, hardwareVersion: 1 }), 1);
@@ -68,7 +68,7 @@ describe('apiserver: the hardware version of a VM', () => {
     await assert.rejects(patch('new', { hardwareVersion: 3 }), /hardwareVersion/);
   });
 
-  it('comes with the guest OS that the image names', async () => {
+  it('is set together with the guest OS that the image declares', async () => {
     const images = `${root}/namespaces/default/images`;
     const spec = { ...vm, source: { file: 'win', member: 'n1' } };
     await send('POST', images, { apiVersion, kind: 'Image', metadata: { name: 'win' }, spec });
@@ -97,7 +97,7 @@ describe('apiserver: the hardware version of a VM', () => {
     ['old', undefined],
     ['new', 2],
   ] as const) {
-    it(`goes with the disk of the ${name} VM to a copy and a new name`, async () => {
+    it(`is inherited from the ${name} VM by a copy and by a rename`, async () => {
       const snapshot = { metadata: { name: `${name}.s` }, spec: { of: { kind: 'Instance', name } } };
       await send('POST', `${root}/namespaces/default/snapshots`, {
         apiVersion,
@@ -127,7 +127,7 @@ describe('apiserver: the hardware version of a VM', () => {
     assert.equal(await create('by-old-cli', { ...vm, image: 'import-1' }), undefined);
   });
 
-  it('is changed on purpose, in both directions', async () => {
+  it('can be raised and lowered explicitly', async () => {
     assert.equal(await patch('pinned', { hardwareVersion: 2 }), 2);
     assert.equal(await patch('pinned', { hardwareVersion: 1 }), 1);
   });

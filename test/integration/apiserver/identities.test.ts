@@ -58,7 +58,7 @@ describe('apiserver identities and muster auth', function () {
     return createClient('kubectl', directory, ['--kubeconfig', file, '--cache-dir', join(directory, name)]);
   }
 
-  it('prints a kubeconfig that kubectl logs in with, bound to what its groups may, until it is revoked', async () => {
+  it("prints a kubeconfig that gives kubectl the permissions of the Identity's groups until it is revoked", async () => {
     const added = await muster('auth', 'add', 'rita', '--group', 'team', '--expires', '90d');
     assert.equal(added.code, 0, added.stderr);
     assert.match(added.stderr, /^rita can log in with this kubeconfig until \d{4}-/);

@@ -93,7 +93,7 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
       assert.match(await tryChange({ template: { spec } }), want));
   }
 
-  it('accepts another image with Replace, and no change of the claims', async () => {
+  it('accepts an image change with the Replace strategy, but no change of the volume claims', async () => {
     assert.equal(await tryChange({ updateStrategy: null, template: { spec: { image: 'b' } } }), 'accepted');
     assert.match(await tryChange(claiming), /volumeClaimTemplates: .*cannot be changed/);
   });

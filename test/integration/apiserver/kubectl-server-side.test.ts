@@ -67,7 +67,7 @@ describe('apiserver with kubectl apply --server-side', function () {
     assert.deepEqual(await managersOf('w1'), ['other Apply']);
   });
 
-  it('lets two managers share an object, each taking away only its own', async () => {
+  it('lets two field managers share an object, each removing only its own fields', async () => {
     const a = { name: 'a' };
     const b = { name: 'b' };
     await run('apply --server-side --field-manager=x -f -', buildWidget('w2', { ports: [a], tags: ['t'] }));

@@ -157,7 +157,7 @@ describe('apiserver with kubectl', function () {
     await run('delete namespace shop --timeout=10s');
   });
 
-  it('serves a definition of the user as soon as it is there', async () => {
+  it("serves a user's CRD as soon as it is created", async () => {
     await run('apply -f -', definition);
     await run('wait --for=condition=Established crd/widgets.example.com --timeout=5s');
     await run('apply -f -', widget);

@@ -139,7 +139,7 @@ describe('apiserver: a tenant at its limits', function () {
         refuse(await create(tenant, 'Instance', 'one', share), 'memory must be a size, not a percentage');
       });
     }
-    it('has a case for each resource', () => {
+    it('has a test case for each quota resource', () => {
       const names = cases.map(([name]) => name.replace(/^count\/.*/, 'count/PLURAL.GROUP'));
       // No tenant writes the size of an image: quota.test.ts has that case.
       assert.deepEqual([...names, 'muster.dev/image-bytes'].toSorted(), quotaResourceNames.toSorted());
@@ -327,7 +327,7 @@ describe('apiserver: a tenant at its limits', function () {
   ];
 
   describe('restrictions', () => {
-    it('has a case for each field, and for each type of device', () => {
+    it('has a test case for each Restriction field and each device type', () => {
       const definition = readDefinitions().find(({ kind }) => kind.kind === 'Restriction');
       const fields = definition?.kind.schema.properties?.['spec']?.properties ?? {};
       const allowing = [...settings, ...ofInstances, ...others.map(([, one]) => one)].map(
@@ -342,7 +342,7 @@ describe('apiserver: a tenant at its limits', function () {
 
     for (const one of [...settings, ...ofInstances]) {
       const [asked, told, allows, forbids = {}] = one;
-      it(`${told}: by every way in`, async () => {
+      it(`${told}: enforced on every write path`, async () => {
         const { namespace, create, patch, restrict } = await openNamespace();
         await restrict(forbids);
         const plain = { image: 'i', type: 'virtual-machine' };
@@ -376,7 +376,7 @@ describe('apiserver: a tenant at its limits', function () {
       });
     }
 
-    it('holds for rsync of a whole disk, but not for single files', async () => {
+    it('applies to rsync of an entire disk, but not to single files', async () => {
       const { path, create, patch, restrict } = await openNamespace();
       await restrict({});
       succeed(await create(admin, 'Instance', 'web', { image: 'i' }));
@@ -406,7 +406,7 @@ describe('apiserver: a tenant at its limits', function () {
       assert.equal((await fetch(tenant)).text, 'disk');
     });
 
-    it("keeps the snapshots of the cluster's backup from the tenant", async () => {
+    it('denies a tenant access to the snapshots of a cluster backup', async () => {
       const { path, create, patch } = await openNamespace();
       const ofBackup = { labels: { 'muster.dev/backup': 'nightly' } };
       const one = `${path('Snapshot')}/web.one`;

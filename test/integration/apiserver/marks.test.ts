@@ -35,7 +35,7 @@ const namespace = 'default';
 const image = 'busybox';
 const protectedSpec = { image, security: { protectedFromDeletion: true } };
 
-describe('apiserver: what controllers act on', () => {
+describe('apiserver: labels and annotations that controllers act on', () => {
   const directory = mkdtempSync(join(tmpdir(), 'muster-marks-'));
   const logPath = join(directory, 'audit.log');
   const clients = new DisposableStack();
@@ -123,7 +123,11 @@ describe('apiserver: what controllers act on', () => {
       report: () => Promise.resolve(),
       whileIdle: (wait) => wait(),
     };
-    await createWithRestoreMarker<KubernetesObject>(job, instances, build(instances, 'restored', protectedSpec));
+    await createWithRestoreMarker<KubernetesObject>(
+      job,
+      instances,
+      build(instances, 'restored', protectedSpec),
+    );
     await create(owner, instances, 'keep', protectedSpec);
     await create(owner, secrets, 'keep');
     const metadata = { annotations: { [restoredByAnnotation]: restore.metadata.uid ?? '' } };
@@ -139,7 +143,7 @@ describe('apiserver: what controllers act on', () => {
     await untilDeletedBy('restored', ['dev']);
   });
 
-  it('creates an object from a saved manifest, with its marks', async () => {
+  it('creates an object from a saved manifest that has controller labels and annotations', async () => {
     const annotations = Object.fromEntries(
       ['restored-by', 'created-by-operation', 'replica-of'].map((key) => [
         `muster.dev/${key}`,
@@ -204,7 +208,7 @@ describe('apiserver: what controllers act on', () => {
       assert.deepEqual(passed, ['admin', ...allowed]);
     });
 
-  it('lets no user create a snapshot that a rollout or a Transfer would take for its own', async () => {
+  it('lets no user create a snapshot that a rollout or a Transfer would mistake for its own', async () => {
     for (const key of ['rollout-of', 'transfer', 'overwritten'])
       await assert.rejects(
         create(owner, snapshots, 'early', specs.get(snapshots), label(key, 'a').metadata as ObjectMeta),
@@ -212,7 +216,7 @@ describe('apiserver: what controllers act on', () => {
       );
   });
 
-  it('collects other garbage beside a protected instance, and logs it under the user who deleted the owner', async () => {
+  it("garbage-collects the siblings of a protected instance, and audits that under the owner's deleter", async () => {
     const root = await create(owner, secrets, 'root');
     await create(owner, instances, 'a-protected', protectedSpec, referTo(root));
     const child = await create(owner, instances, 'child', { image }, referTo(root));
@@ -226,7 +230,7 @@ describe('apiserver: what controllers act on', () => {
     await untilDeletedBy('a-protected', []);
   });
 
-  it('logs a dependent of two owners with the deletion of the last one', async () => {
+  it('attributes the deletion of a dependent with two owners to the deletion of the last owner', async () => {
     const first = await create(owner, secrets, 'first');
     const last = await create(owner, secrets, 'last');
     const ownerReferences = [first, last].flatMap((one) => referTo(one).ownerReferences);
@@ -240,7 +244,7 @@ describe('apiserver: what controllers act on', () => {
     await untilDeletedBy('shared', ['owner']);
   });
 
-  it('lets only a controller put a request under another name', async () => {
+  it('lets only a controller attribute a request to another user', async () => {
     const { metadata } = await create(owner, secrets, 'mine');
     await owner.clusterApi.delete(secrets, metadata, { requestedBy: 'dev' }, signal);
     await untilDeletedBy('mine', ['owner']);
@@ -258,7 +262,7 @@ describe('apiserver: what controllers act on', () => {
     assert.equal((await read())?.requestedBy, 'dev');
   });
 
-  it('imports no request about another disk, also from a prepared file', async () => {
+  it('drops restore, rebuild, rename and hold requests on import, also from a prepared file', async () => {
     const content = { createdAt: '', disk: { digest: '', metadataBytes: 0 }, snapshots: [] };
     const marks = { labels: { 'muster.dev/instance-set': 'db', app: 'db' } };
     const requests = { restore: { snapshot: 'other.a' }, hold: '0123456789ab' };

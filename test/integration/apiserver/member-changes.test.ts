@@ -6,7 +6,7 @@ import { startTestApiServer, type TestApiServer } from '../../support/apiserver/
 const apiVersion = 'muster.dev/v1alpha1';
 const rbac = 'rbac.authorization.k8s.io';
 
-describe('apiserver: what the right to change a Member does not give', () => {
+describe('apiserver: the permission to update a Member', () => {
   let server: TestApiServer;
   let admin: TestClient;
 
@@ -35,7 +35,7 @@ describe('apiserver: what the right to change a Member does not give', () => {
     await server.close();
   });
 
-  it('an update of its host', async () => {
+  it("does not allow updating the member's host", async () => {
     const named = { apiVersion: `${rbac}/v1`, metadata: { name: 'evacuating' } };
     await create(`/apis/${rbac}/v1/clusterroles`, {
       ...named,
@@ -54,13 +54,13 @@ describe('apiserver: what the right to change a Member does not give', () => {
     assert.match(await change({ spec: { update: 'now' } }), /^200/);
   });
 
-  it('its removal', async () => {
+  it('does not allow removing the member', async () => {
     const spec = { evacuated: true, evacuation: { remove: true } };
     assert.match(await change({ spec }, { 'impersonate-user': 'ada' }), /^403 .*cannot delete .*members/);
     assert.match(await change({ spec }), /^200/);
   });
 
-  it('another name for a host that "muster host create" has made', async () => {
+  it('does not allow renaming a host that "muster host create" has created', async () => {
     const metadata = nameHostRecord('h1');
     await admin.send('POST', '/api/v1/namespaces', {
       apiVersion: 'v1',

@@ -189,7 +189,7 @@ describe('apiserver: who may change what', () => {
     });
   }
 
-  it('keeps Secrets from members', async () => {
+  it('denies members access to Secrets', async () => {
     const { code } = await n1.send('GET', '/api/v1/namespaces/default/secrets');
     assert.equal(code, 403);
   });

@@ -182,7 +182,7 @@ describe('apiserver objects over HTTPS', () => {
     assert.deepEqual([first.code, second.code], [200, 409]);
   });
 
-  it('lets concurrent patches without a version all win', async () => {
+  it('applies all concurrent patches that have no resourceVersion', async () => {
     await create('a');
     const answers = await Promise.all(
       ['a', 'b', 'c', 'd'].map((label) =>

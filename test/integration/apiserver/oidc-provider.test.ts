@@ -99,7 +99,7 @@ describe('apiserver: an OIDC provider', () => {
     assert.deepEqual([await accepts('old'), await accepts('new')], [false, true]);
   });
 
-  it('asks for an unknown key at most every 30 s', async () => {
+  it('refetches the keys for an unknown key ID at most every 30 s', async () => {
     assert.ok(await accepts('old'));
     serveKeys(await publish('new'));
     assert.equal(await accepts('new'), false);
@@ -108,7 +108,7 @@ describe('apiserver: an OIDC provider', () => {
     assert.equal(asked.filter((url) => url === '/keys').length, 2);
   });
 
-  it('tolerates five minutes for nbf, and nothing for exp', async () => {
+  it('tolerates five minutes of clock skew for nbf, and none for exp', async () => {
     const now = clock.now() / 1_000;
     const claims = [
       { nbf: now + 2, iat: now + 2 },

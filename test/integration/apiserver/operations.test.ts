@@ -120,7 +120,7 @@ describe('apiserver operations: metrics, health, audit', function () {
     assert.equal(responseObject?.kind, 'Status');
   });
 
-  it('never writes a secret, whatever the policy wants', async () => {
+  it('never writes a secret to the audit log, regardless of the audit policy', async () => {
     const data = { password: Buffer.from('open-sesame').toString('base64') };
     await admin.send('POST', '/api/v1/namespaces/default/secrets', { metadata: { name: 's' }, data });
     const instance = { metadata: { name: 'plain' }, spec: { description: 'in the open' } };

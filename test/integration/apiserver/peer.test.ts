@@ -44,7 +44,7 @@ describe('apiserver/subresources/peer', function () {
     return (await world.speaker('n1')).get(members, { name }, signal);
   }
 
-  it('gives a member another name, in one write with its Member', async () => {
+  it('renames a peer and its Member in one write', async () => {
     const annotations = { [renameAnnotation]: 'west', note: 'kept' };
     const speaker = await world.speaker('n2');
     const before = await speaker.mergePatch(

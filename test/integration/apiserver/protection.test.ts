@@ -34,7 +34,7 @@ describe('apiserver: instances that are protected from deletion', () => {
   const inBlue = `${root}/namespaces/blue`;
   const security = { protectedFromDeletion: true };
 
-  it('are not deleted by a rename, nor is any by a user who may only create', async () => {
+  it('cannot be deleted by a rename, and a create-only user cannot delete any instance that way', async () => {
     const path = `${root}/namespaces/default/instances`;
     const build = (name: string, spec: object) => ({
       ...head,
@@ -86,7 +86,7 @@ describe('apiserver: instances that are protected from deletion', () => {
     { by: 'a profile', spec: { image: 'busybox', profiles: ['kept'] }, field: { profiles: null } },
   ];
   for (const { by, spec, field } of cases) {
-    it(`stay, with their namespace, when ${by} reports it`, async () => {
+    it(`cannot be deleted, nor can their namespace, when ${by} sets the protection`, async () => {
       const name = `kept-by-${by.replace(' ', '-')}`;
       if (spec.profiles !== undefined) {
         const profile = { ...head, kind: 'Profile', metadata: { name: 'kept' }, spec: { security } };
@@ -102,7 +102,7 @@ describe('apiserver: instances that are protected from deletion', () => {
     });
   }
 
-  it('are not taken over by the template of a set', async () => {
+  it("cannot be taken over through renamedFrom in an InstanceSet's template", async () => {
     const spec = { replicas: 1, template: { spec: { image: 'busybox', renamedFrom: 'web' } } };
     const set = { ...head, kind: 'InstanceSet', metadata: { name: 'thief' }, spec };
     assert.match(await send('POST', `${inBlue}/instancesets`, set, 422), /spec.template.spec.renamedFrom/);

@@ -60,7 +60,7 @@ describe('quotas and limit ranges', () => {
     });
   }
 
-  it('let one rename at a time through a full quota, and nothing else', async () => {
+  it('allow only one rename at a time, and nothing else, to exceed an exhausted quota', async () => {
     const tenant = await openTenant('renaming', {
       'count/instances.muster.dev': '1',
       cpu: '1',
@@ -129,7 +129,7 @@ describe('quotas and limit ranges', () => {
     assert.match(await run('describe', 'limitrange', 'sizes'), /Container +memory +- +- +\S+ +256Mi/);
   });
 
-  it('hold when many create at once through several members', async () => {
+  it('are enforced when many clients create objects concurrently through several members', async () => {
     const tenant = await openTenant('crowd', { 'count/instances.muster.dev': '10' });
     const second = createTestClient(await server.startAnother(), tenant.tls);
     const both = [tenant, { ...tenant, api: second }];
@@ -247,7 +247,7 @@ describe('quotas and limit ranges', () => {
     assert.match((await patch(tenant, 'storagevolumes', 'v', { size: null })).text, /must specify/);
   });
 
-  it('free no storage by a smaller size of a disk that exists', async () => {
+  it('free no storage quota when the size of an existing disk is reduced', async () => {
     const tenant = await openTenant('shrink', { 'requests.storage': '10Gi' });
     await create(tenant, 'Profile', 'large', { devices: root('5GiB') });
     await createInstance(tenant, 'a', { profiles: ['large'] });
@@ -314,7 +314,7 @@ describe('quotas and limit ranges', () => {
     assert.deepEqual(await readUsed('nics'), { 'muster.dev/addresses': '3' });
   });
 
-  it('refuse the reported size of an image that does not fit, and no other report', async () => {
+  it('refuse a status update only if it reports an image size that exceeds the quota', async () => {
     const tenant = await openTenant('images', { 'muster.dev/image-bytes': '3Mi' });
     for (const name of ['a', 'b'])
       await create(tenant, 'Image', name, { source: { file: name, member: 'n1' } });
@@ -328,7 +328,7 @@ describe('quotas and limit ranges', () => {
     );
   });
 
-  it('overbook no member by limits that are raised at once through several members', async () => {
+  it('do not overcommit a member when limits are raised concurrently through several members', async () => {
     const tenant = await openTenant('raise');
     const members = '/apis/muster.dev/v1alpha1/members';
     await admin.send('POST', members, {
@@ -452,7 +452,7 @@ describe('quotas and limit ranges', () => {
     }
   });
 
-  it('name a kind that is not served', async () => {
+  it('refuse a count quota for an unknown resource, and name it', async () => {
     const { body } = await admin.send('POST', '/api/v1/namespaces/default/resourcequotas', {
       metadata: { name: 'slip' },
       spec: { hard: { 'count/instance.muster.dev': 1 } },
@@ -460,7 +460,7 @@ describe('quotas and limit ranges', () => {
     assert.match(body.message, /hard\[count\/instance.muster.dev\]: .*no namespaced resource has/);
   });
 
-  it('count a limit that was lowered for as long as the instance runs with it', async () => {
+  it('count the previous, higher limit for as long as the instance still runs with it', async () => {
     const tenant = await openTenant('shrunk', { cpu: '4', memory: '4Gi' });
     const path = `${tenant.path('instances')}/first`;
     const report = (runsWith: object | null) =>

@@ -63,7 +63,7 @@ describe('apiserver: what a deletion records for the trash', () => {
       );
     });
 
-  it('purges what a transfer deletes while it is on hold, but not what a user does', async () => {
+  it('marks an instance on hold for purging if a Transfer deletes it, but not if a user does', async () => {
     const transfers = connect({ name: transferUser, groups: [transferUser] });
     for (const [name, api] of Object.entries({ moved: transfers, kept: admin }))
       await api.delete(instances, (await createInstance(name, { hold: 'run' })).metadata, {}, signal);

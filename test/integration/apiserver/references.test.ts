@@ -7,7 +7,10 @@ import {
   resolveInstance,
   type InstanceReferenceLookup,
 } from '../../../src/hostagent/instance/spec/resolve-instance.ts';
-import { findReferenceProblem, type ResolveReferencesDeps } from '../../../src/reconcilers/instance/resolved.ts';
+import {
+  findReferenceProblem,
+  type ResolveReferencesDeps,
+} from '../../../src/reconcilers/instance/resolved.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
@@ -83,7 +86,7 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
   });
 
   for (const kind of ['Instance', 'Profile', 'InstanceSet']) {
-    it(`takes the right to get it, in each field of a new ${kind}`, async () => {
+    it(`requires get permission on the referenced object, in each field of a new ${kind}`, async () => {
       const wrap = (spec: object) =>
         kind === 'InstanceSet' ? { replicas: 1, template: { spec: { image: 'busybox', ...spec } } } : spec;
       for (const spec of usesOf('theirs'))
@@ -93,14 +96,14 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
     });
   }
 
-  it('takes it for the references of a profile that is added', async () => {
+  it('requires get permission on the objects that a newly added profile references', async () => {
     const spec = { image: 'busybox', profiles: ['private'] };
     await expect(403, create(ann, 'Instance', 'new', spec), /shared/);
     await expect(403, create(ann, 'InstanceSet', 'new', { replicas: 1, template: { spec } }), /shared/);
     await expect(403, patch(ann, 'instances/db', { spec }), /shared/);
   });
 
-  describe('of a profile that is created after it was named', () => {
+  describe('Secret references of a profile that is created after an instance lists it', () => {
     const secret = (name: string) => ({ envFrom: [{ secretRef: { name } }] });
     const read = async <T>(path: string) => (await admin.send('GET', `${root}/default/${path}`)).body as T;
     /** The reason why the controller and the member both hold the instance, if that is about a profile. */
@@ -109,13 +112,15 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
       const found = await read<Profile>(`profiles/${profile}`);
       const deps = { profiles: { get: () => found }, images: { get: () => undefined, listNames: () => [] } };
       const problem = findReferenceProblem(instance, deps as unknown as ResolveReferencesDeps); // all that is read until the image is missed
-      const resolution = resolveInstance(instance, { getProfile: () => found } as unknown as InstanceReferenceLookup); // the same, until the root disk
+      const resolution = resolveInstance(instance, {
+        getProfile: () => found,
+      } as unknown as InstanceReferenceLookup); // the same, until the root disk
       const isHeld = resolution.kind === 'blocked' && resolution.reason === 'NotAllowed';
       assert.equal(problem?.reason === 'NotAllowed', isHeld);
       return isHeld ? resolution.message : undefined;
     }
 
-    it('gives the instance only what the user who named it may get', async () => {
+    it('gives the instance only the objects that the user who listed the profile may get', async () => {
       const spec = { profiles: ['late'] };
       await expect(201, create(ann, 'Instance', 'anns', spec));
       await expect(201, create(admin, 'Instance', 'admins', spec));
@@ -133,7 +138,7 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
       assert.equal(await findHold('anns', 'late'), undefined);
     });
 
-    it('does the same for the replicas of a set, also if the profile is created again', async () => {
+    it("gives a set's replicas only what the user who listed the profile may get, also if it is recreated", async () => {
       const controller = { 'impersonate-user': 'leader', 'impersonate-group': 'system:controllers' };
       const spec = { replicas: 0, template: { spec: { image: 'busybox', profiles: ['again'] } } };
       await expect(201, create(admin, 'Profile', 'again', {}));
@@ -165,7 +170,7 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
     await expect(403, create(admin, 'Instance', 'new', spec, '', 'muster-system'), /the cluster's own/);
   });
 
-  it('refuses a transfer that could reference more than its creator', async () => {
+  it('refuses a Transfer that could reference objects that its creator may not get', async () => {
     const spec = { of: { kind: 'Instance', name: 'db' }, targetNamespace: 'default', as: 'twin' };
     await expect(201, create(ann, 'Transfer', 'new', spec, '?dryRun=All'));
     await grant('transfers', { kind: 'Group', name: 'system:transfers' }, [reading('theirs')]);

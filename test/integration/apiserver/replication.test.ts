@@ -27,7 +27,7 @@ const kinds: Readonly<Record<string, string>> = {
   transfers: 'Transfer',
 };
 
-describe('apiserver: who may use a link, and what a standby takes', () => {
+describe('apiserver: who may use a cluster link, and what a standby namespace accepts', () => {
   let server: TestApiServer;
   let admin: TestClient;
   let tenant: Tenant;
@@ -83,7 +83,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     await server.close();
   });
 
-  it('lets only a link that is allowed to ask for a live move, and only with itself', async () => {
+  it("accepts a live move request only from a link with spec.liveMoves, and only for that link's cluster", async () => {
     const spec = { image: 'a', hold: 'x', live: { step: 'Receive', cluster: 'rome' } };
     const ask = (headers = {}) => create(admin, 'instances', 'live', spec, { headers });
     const link = { apiVersion: 'muster.dev/v1alpha1', kind: 'ClusterLink', metadata: { name: 'paris' } };
@@ -131,7 +131,10 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
 
   it('lets no tenant allow another cluster to fence this one', async () => {
     const write = async (mode: string | null, heir: string | null) => {
-      const metadata = { labels: { [replicaModeLabel]: mode }, annotations: { [failoverTargetAnnotation]: heir } };
+      const metadata = {
+        labels: { [replicaModeLabel]: mode },
+        annotations: { [failoverTargetAnnotation]: heir },
+      };
       const type = { 'content-type': 'application/merge-patch+json' };
       return (await tenant.api.send('PATCH', '/api/v1/namespaces/shop', { metadata }, type)).code;
     };
@@ -144,7 +147,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert.equal(await write(null, null), 200);
   });
 
-  it('takes one replicator for each link, with a schedule and keys that make sense', async () => {
+  it('accepts one Replicator per link, with a valid schedule and keys', async () => {
     assert.match(
       await create(admin, 'replicators', 'd', { cluster: 'paris' }),
       /^422 .*replicator b .* already uses that link/,
@@ -157,7 +160,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert.match(await create(admin, 'replicators', 'd', {}), /^422/);
   });
 
-  it('lets a linked cluster reach no third one', async () => {
+  it('does not let a linked cluster reach a third cluster', async () => {
     const headers = asLink('paris');
     assert.match(await create(admin, 'transfers', 'e', { of, to: 'rome' }, { headers }), /^403/);
     assert.match(
@@ -223,7 +226,7 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
     assert(![first, undefined].includes(await readSince()));
   });
 
-  it('takes new instances only as replicas from its link, starts none, and takes none after a promotion', async () => {
+  it('accepts new instances only as replicas from its link, starts none, and accepts none after a promotion', async () => {
     const annotations = { [standbySinceAnnotation]: await readSince() };
     const spec = { image: 'busybox', running: false };
     assert.match(await create(admin, 'instances', 'web', spec, { annotations }), /^403 .*is a standby/);

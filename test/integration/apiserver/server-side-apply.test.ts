@@ -68,7 +68,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     );
   });
 
-  it('takes YAML, and a name from the path', async () => {
+  it('accepts YAML, and takes the object name from the URL path', async () => {
     const body = 'apiVersion: example.com/v1\nkind: Widget\nspec:\n  tags: [a, b]\n';
     const answer = await api.send('PATCH', `${widgets}/${newName()}?fieldManager=m1`, body, applyType);
     assert.deepEqual([answer.code, answer.body.spec['tags']], [201, ['a', 'b']]);
@@ -94,7 +94,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual(withoutTime(dry), withoutTime(real));
   });
 
-  it('refuses a conflict by name, and takes over by force', async () => {
+  it('refuses a field conflict and names it, and takes ownership with force', async () => {
     const name = newName();
     await apply(name, { spec: { tier: 'gold' } });
     const { code, body } = await apply(name, { spec: { tier: 'silver' } }, 'fieldManager=m2');
@@ -290,7 +290,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual(briefly(put), ['editor Update', 'kubectl Update', 'put Update']);
   });
 
-  it('lets a client rewrite who owns what, under a precondition', async () => {
+  it('lets a client rewrite managedFields, with a precondition', async () => {
     const name = newName();
     const created = await apply(name, { spec: { tier: 'a' } });
     const entries = owners(created).map((entry) => ({ ...entry, manager: 'm9' }));
@@ -335,7 +335,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.ok(briefly(answer).includes('ancient-changes Update'));
   });
 
-  it('follows a manager into another version of the kind', async () => {
+  it('tracks a field manager across API versions of the kind', async () => {
     const name = newName();
     await apply(name, { spec: { tier: 'a', zone: 'z' } });
     const body = widget(name, { spec: { tier: 'a' } }, 'v2');
@@ -349,7 +349,7 @@ describe('apiserver server-side apply over HTTPS', () => {
     assert.deepEqual(briefly(later), ['u Update']);
   });
 
-  it('applies built-in kinds by their own types', async () => {
+  it('merges built-in kinds according to their own schemas', async () => {
     const path = '/api/v1/namespaces/default/configmaps/settings';
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } };
     const ownerReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid: 'u-1' };

@@ -57,7 +57,7 @@ describe('apiserver: a request that erases a disk, from a manifest that was save
       });
     }
 
-    it(`refuses a former value that is no time, as after a Git revert: ${kind}, ${desired}`, async () => {
+    it(`refuses a previous value that is not a timestamp, as after a Git revert: ${kind}, ${desired}`, async () => {
       const name = `${desired}-reverted`;
       const path = `/apis/${apiVersion}/namespaces/default/${kind.toLowerCase()}s/${name}`;
       const apply = (request?: string) =>

@@ -9,7 +9,7 @@ const rbac = `/apis/${group}/v1`;
 const secretsEverywhere = [{ verbs: ['get', 'list'], apiGroups: [''], resources: ['secrets'] }];
 const harmless = [{ verbs: ['get'], apiGroups: [''], resources: ['configmaps'] }];
 
-describe('a tenant who wants more rights', () => {
+describe('a tenant who attempts privilege escalation', () => {
   let server: TestApiServer;
   let admin: TestClient;
   let mallory: Tenant;
@@ -133,7 +133,7 @@ describe('a tenant who wants more rights', () => {
     }
   });
 
-  describe('with every right in its namespace', () => {
+  describe('a tenant with all permissions in its namespace', () => {
     const merge = { 'content-type': 'application/merge-patch+json' };
     const image = {
       apiVersion: 'muster.dev/v1alpha1',
@@ -181,7 +181,7 @@ describe('a tenant who wants more rights', () => {
     });
   });
 
-  it('passes on no rights that were taken away a moment ago', async () => {
+  it('cannot grant permissions that have just been revoked', async () => {
     const other = await createTenant({ ...server, namespace: 'fired' });
     const path = `${rbac}/namespaces/fired/rolebindings`;
     const { store } = server;

@@ -50,7 +50,7 @@ describe('apiserver: bearer tokens', function () {
     await eventually('the default ServiceAccount', 10_000, () => run('get', 'sa', 'default', '-n', 'apps'));
   });
 
-  it('issues a token with kubectl, and knows its bearer', async () => {
+  it('issues a token with kubectl, and authenticates its bearer', async () => {
     await run('create', 'serviceaccount', 'bot');
     const uid = await run('get', 'sa', 'bot', '-o', 'jsonpath={.metadata.uid}');
     const token = await run('create', 'token', 'bot', '--duration', '30m');
@@ -66,7 +66,7 @@ describe('apiserver: bearer tokens', function () {
     assert.equal(claims.exp - claims.iat, 1_800);
   });
 
-  it('lets a bot do what is bound to it, and no more', async () => {
+  it('gives a ServiceAccount only the permissions that are bound to it', async () => {
     await run('create', 'rolebinding', 'bot', '--clusterrole=view', '--serviceaccount=default:bot');
     const token = await run('create', 'token', 'bot');
     const get = async (namespace: string) => {
@@ -121,7 +121,7 @@ describe('apiserver: bearer tokens', function () {
     assert.equal(await whoIs(token), 401);
   });
 
-  describe('in a Secret, without an end', () => {
+  describe('non-expiring ServiceAccount tokens in a Secret', () => {
     const secret = (
       account: string,
     ): string => `{apiVersion: v1, kind: Secret, metadata: {name: ${account}-token,
@@ -244,7 +244,7 @@ describe('apiserver: bearer tokens', function () {
     assert.equal((bad.body.status as { authenticated: boolean }).authenticated, false, bad.text);
   });
 
-  describe('of an identity provider', () => {
+  describe('tokens of an OIDC identity provider', () => {
     let provider: Server;
     let issuer = '';
     let key: Awaited<ReturnType<typeof generateKeyPair>>['privateKey'];

@@ -30,7 +30,7 @@ describe("apiserver: a write that changes nothing in the member's cache", () => 
     assert.equal((await desired(false)).code, 503);
   });
 
-  it('undoes what another member has written before it', async () => {
+  it("is still applied if it reverts another member's write that the cache has not seen yet", async () => {
     const barrier = store.readBarrier.bind(store);
     // As on a member that hears of that with the read barrier and not before.
     store.readBarrier = async () => {

@@ -105,7 +105,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.match(await run('explain pod.status.phase'), /stopped on request\)/);
   });
 
-  it('shows the annotations except those of deployment tools, and another uid', async () => {
+  it("shows an Instance's annotations on its Pod, except those of deployment tools, with a different UID", async () => {
     const { body } = await api.send('GET', '/api/v1/namespaces/default/pods/web');
     const { body: instance } = await api.send('GET', `${instances}/web`);
     const { annotations, uid, ownerReferences } = body.metadata as unknown as Record<string, unknown>;
@@ -121,7 +121,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.doesNotMatch(await run('get all'), /pod\//);
   });
 
-  it('tells watchers of changes', async () => {
+  it('sends changes to watchers', async () => {
     const child = kubectl().start(['get', 'pods', '-w', '-o', 'name']);
     let shown = '';
     child.stdout?.on('data', (chunk: Buffer) => (shown += String(chunk)));
@@ -151,7 +151,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.deepEqual([code, body.message], [404, 'the subresource nodes/proxy is not supported']);
   });
 
-  it('cordons and uncordons a member, which restores its setting', async () => {
+  it('cordons a member, and restores its previous scheduling setting on uncordon', async () => {
     const spec = async () => (await api.send('GET', `${muster}/members/n1`)).body.spec;
     assert.equal(await run('cordon n1'), 'node/n1 cordoned\n');
     assert.match(await run('get nodes'), /Ready,SchedulingDisabled/);
@@ -179,7 +179,7 @@ describe('apiserver: Instances as Pods, and Members as Nodes', function () {
     assert.equal((await api.send('GET', `${instances}/web`)).code, 200);
   });
 
-  it('shows nobody more than the rights to Instances and Members allow', async () => {
+  it("shows a user only what the user's permissions on Instances and Members allow", async () => {
     const rule = { verbs: ['get', 'list', 'patch'], apiGroups: [''], resources: ['pods', 'nodes'] };
     const rbac = '/apis/rbac.authorization.k8s.io/v1';
     await api.send('POST', `${rbac}/clusterroles`, { metadata: { name: 'pods' }, rules: [rule] });

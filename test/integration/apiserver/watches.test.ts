@@ -77,7 +77,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.deepEqual(outline(await collect(`resourceVersion=${revision}`, 2)), ['ADDED b', 'MODIFIED b']);
   });
 
-  it('reports objects that start and stop to match', async () => {
+  it('sends events for objects that start or stop matching the selector', async () => {
     const revision = await create('a');
     const events = await collect(`resourceVersion=${revision}&labelSelector=on%3Dyes`, 3, async () => {
       await patch('a', { metadata: { labels: { on: 'yes' } } });
@@ -97,7 +97,7 @@ describe('apiserver watches over HTTPS', () => {
     assert.deepEqual(events[1]?.object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' });
   });
 
-  it('ends when its time is over, with a bookmark', async () => {
+  it('ends at its timeout, with a bookmark', async () => {
     const revision = await create('a');
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'other' } });
     const events = await collect(`resourceVersion=${revision}&timeoutSeconds=1&allowWatchBookmarks=true`, 9);

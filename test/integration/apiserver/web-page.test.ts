@@ -17,7 +17,7 @@ const guestFile: StreamedSubresource = {
   },
 };
 
-describe('apiserver: the web page, and other pages', function () {
+describe('apiserver: serving the web page, and cross-site requests', function () {
   this.timeout(60_000);
   let bench: WebBench;
   let directory = '';
@@ -72,19 +72,19 @@ describe('apiserver: the web page, and other pages', function () {
     });
   }
 
-  it('serves nothing else as an asset', async () => {
+  it("serves no file other than the web page's assets", async () => {
     for (const name of ['', 'none.js', 'folder', '..%2f..%2fsecret', '..%5csecret', 'a%00', 'x'.repeat(999)])
       assert.equal((await get(`/ui/assets/${name}`)).code, 404, name);
   });
 
-  it('follows the directory without a restart, and says when it is missing', async () => {
+  it('picks up changes to the asset directory without a restart, and reports when it is missing', async () => {
     writeFileSync(join(directory, 'web/index.html'), 'new');
     assert.equal((await get('/ui/')).text, 'new');
     rmSync(join(directory, 'web'), { recursive: true });
     assert.match((await get('/ui/')).text, /built without the web page/);
   });
 
-  it('refuses what another site sends, whatever the credential', async () => {
+  it('refuses cross-site requests, regardless of the credential', async () => {
     const cookie = await bench.cookieFor();
     const own = bench.server.url;
     for (const [headers, want] of [

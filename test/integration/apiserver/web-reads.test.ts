@@ -58,7 +58,7 @@ describe('apiserver: what the web page reads', function () {
     }
   });
 
-  it('gives each of two watchers its own form, one event a message', async () => {
+  it('includes or omits managedFields per watcher, and sends one event per WebSocket message', async () => {
     const { url, pki } = bench.server;
     const options = { ca: pki.caPem, headers: { cookie: await bench.cookieFor() } };
     const bare = await openSocket(`${url}${instances}?watch=1&${drop}`, options);

@@ -63,7 +63,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.ok(!listed.text.includes(code) && !listed.text.includes(cookie.split('=')[1] ?? ''));
   });
 
-  it('takes a code once, for five minutes, and not as a cookie', async () => {
+  it('accepts a sign-in code only once, within five minutes, and not as a cookie', async () => {
     const code = await bench.issueCode();
     const late = await bench.issueCode();
     assert.equal((await ask(`__Host-muster=${code}`)).code, 401);
@@ -74,7 +74,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.match((await bench.signIn({ code: late })).body.message, /older than five minutes/);
   });
 
-  it("does not let another user's link take the place of a session", async () => {
+  it("does not let another user's sign-in link replace a session", async () => {
     const cookie = cookieOf(await bench.signIn({ token: await bench.tokenFor('victim') }));
     const code = await bench.issueCode();
     const refused = await bench.browser.send('POST', '/ui/session', { code }, { cookie });
@@ -90,7 +90,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.equal(readState(again).user?.name, 'admin');
   });
 
-  it('deletes no cookie by a refusal, which may arrive after the next sign-in', async () => {
+  it('does not clear the cookie in an error response, which may arrive after the next sign-in', async () => {
     const cookie = await bench.cookieFor();
     await bench.admin.send('DELETE', `${sessions}/${await nameOf(cookie)}`);
     const answers = [await ask(cookie), await ask(cookie, '/ui/session')];
@@ -141,7 +141,7 @@ describe('apiserver: sessions of the web page', function () {
     );
   });
 
-  it('has the groups of its Identity as they are now, and ends with it', async () => {
+  it('gives a Session the current groups of its Identity, and ends it when the Identity is deleted', async () => {
     const identity = `${musterPath}/identities/ana`;
     const create = () =>
       bench.admin.send('POST', `${musterPath}/identities`, {
@@ -179,7 +179,7 @@ describe('apiserver: sessions of the web page', function () {
     assert.equal((await ask(cookie)).code, 401);
   });
 
-  it('ends with its token', async () => {
+  it('ends a Session when the token that it was created with is no longer valid', async () => {
     const cookie = cookieOf(await bench.signIn({ token: await bench.tokenFor('wall') }));
     assert.equal((await bench.stateOf(cookie)).user?.name, 'system:serviceaccount:default:wall');
     assert.equal((await ask(cookie)).code, 403);
@@ -226,7 +226,7 @@ describe('apiserver: sessions of the web page', function () {
     );
   });
 
-  it('ends a watch with the Session, which nobody can bring back', async () => {
+  it('closes a watch when its Session ends, and lets no user recreate the Session', async () => {
     const cookie = await bench.cookieFor();
     const path = `${sessions}/${await nameOf(cookie)}`;
     const { url, pki } = bench.server;

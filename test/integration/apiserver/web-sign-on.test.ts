@@ -90,7 +90,7 @@ describe('apiserver: single sign-on to the web page', function () {
     return { answer, location: decodeURIComponent(String(answer.headers['location'])) };
   }
 
-  it('leads back to the page that was asked for, and to no other site', async () => {
+  it('redirects back to the requested page, and never to another site', async () => {
     assert.equal((await finish(await begin())).location, '/ui/members?a=b');
     for (const next of [
       '//other.example/ui/',
@@ -151,7 +151,7 @@ describe('apiserver: single sign-on to the web page', function () {
     client.secret = null;
   });
 
-  it('outlasts the ID token, for twelve hours, and follows the settings', async () => {
+  it("keeps a session for twelve hours, beyond the ID token's expiry, and applies changed OIDC settings", async () => {
     const cookie = cookieOf((await finish(await begin())).answer);
     const groups = async () => (await bench.stateOf(cookie)).user?.groups;
     const change = (oidc: object) =>

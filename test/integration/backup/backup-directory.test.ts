@@ -14,7 +14,7 @@ const { signal } = new AbortController();
 const content = randomBytes(200_000);
 
 for (const isEncrypted of [false, true])
-  describe(`backup: the files of one${isEncrypted ? ', encrypted' : ''}`, () => {
+  describe(`backup: the files of a backup${isEncrypted ? ', encrypted' : ''}`, () => {
     let directory = '';
     let file = '';
     let dir: BackupDirectory;

@@ -12,7 +12,10 @@ import type { BackupItem, BackupHeader } from '../../../src/backup/backup-index.
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { extractTree } from '../../../src/backup/files/extract-tree.ts';
 import { describeFile, type Entry } from '../../../src/base/tar/entry.ts';
-import { encodeFileListTarEntry, fileFlagsHeaderKey } from '../../../src/hostagent/storage/content/flags-entry.ts';
+import {
+  encodeFileListTarEntry,
+  fileFlagsHeaderKey,
+} from '../../../src/hostagent/storage/content/flags-entry.ts';
 
 const id = 'nightly-20260101-000000-abcdef';
 const uidOf = (index: number): string => `00000000-0000-0000-0000-00000000000${index}`;
@@ -47,7 +50,10 @@ describe('backup: single files', function () {
     directory = await mkdtemp(path.join(tmpdir(), 'muster-files-'));
     const tar = shell(`mkdir place tree out; cd tree; ${fill}; tar -c --sort=name --sparse --xattrs .`);
     const metadata = gzipSync('metadata');
-    const gzipped = Buffer.concat([gzipSync(encodeFileListTarEntry(fileFlagsHeaderKey, Buffer.alloc(2 ** 21))), gzipSync(tar)]);
+    const gzipped = Buffer.concat([
+      gzipSync(encodeFileListTarEntry(fileFlagsHeaderKey, Buffer.alloc(2 ** 21))),
+      gzipSync(tar),
+    ]);
     const disks = [
       ['Instance', 'blue', 'web', gzipped],
       ['StorageVolume', 'blue', 'data', tar],

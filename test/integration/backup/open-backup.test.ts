@@ -10,7 +10,7 @@ import { createKeyText, parseKey } from '../../../src/backup/encryption.ts';
 import { openBackup } from '../../../src/backup/open-backup.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
 
-describe('backup: opening one at a terminal', () => {
+describe('backup: opening a backup from the CLI', () => {
   const { signal } = new AbortController();
   const id = 'nightly-20260101-000000-abcdef';
   let place = '';
@@ -42,7 +42,10 @@ describe('backup: opening one at a terminal', () => {
       startedAt: '2026-01-01T00:00:00Z',
       isEncrypted: true,
     };
-    await directory.writeLabel({ ...label, format: backupHeaderFormats.Incremental, state: 'Complete' }, signal);
+    await directory.writeLabel(
+      { ...label, format: backupHeaderFormats.Incremental, state: 'Complete' },
+      signal,
+    );
   });
   afterEach(() => rm(place, { recursive: true }));
 
@@ -52,7 +55,7 @@ describe('backup: opening one at a terminal', () => {
       assert.equal((await open(Buffer.from(text, encoding))).label.id, id);
   });
 
-  it('warns of a newer backup whose label is damaged', async () => {
+  it('warns of a newer backup whose label file is damaged', async () => {
     const newer = path.join(place, 'nightly-20260102-000000-abcdef');
     await mkdir(newer);
     await writeFile(path.join(newer, 'backup.json'), '');
@@ -63,7 +66,7 @@ describe('backup: opening one at a terminal', () => {
     );
   });
 
-  it('names a repository that is not beside it', async () => {
+  it('reports that the restic repository next to the backup is missing', async () => {
     const { directory, index } = await open(keyText);
     await assert.rejects(buffer(directory.read(index.store, signal)), /nightly-1.restic\/config is missing/);
   });

@@ -59,7 +59,7 @@ describe('backup: a run', function () {
     );
   });
 
-  it('reads the next part of the repository in each run', async () => {
+  it('verifies the next subset of the repository in each run', async () => {
     const labels = [await backUp(1), await backUp(2), await backUp(3)].map(({ label }) => label);
     assert.deepEqual(
       labels.map(({ checkedPart }) => checkedPart),

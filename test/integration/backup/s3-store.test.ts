@@ -75,7 +75,7 @@ describe('backup/s3-store', function () {
     ['a 200 that ends before the result', '<?xml version="1.0"?>\n   '],
     ['a 503', (response: ServerResponse) => response.writeHead(503).end()],
   ] as const)
-    it(`completes again after ${what}`, async () => {
+    it(`retries the completion of a multipart upload after ${what}`, async () => {
       replies = { complete: [reply] };
       await writeDisk();
       assert.equal(listCalls(), 'create complete complete');
@@ -167,7 +167,7 @@ describe('backup/s3-store', function () {
     assert.deepEqual([...signRequest({ ...signed, headers }, access)], [...signed.headers]);
   });
 
-  it('lists again after a listing that was cut off, which a prune would take for all snapshots', async () => {
+  it('retries a truncated listing, which a prune would mistake for the complete list of snapshots', async () => {
     const entry = (name: string): string => `<Contents><Key>f/${name}</Key><Size>1</Size></Contents>`;
     const start = `<ListBucketResult>${entry('a')}`;
     for (const cut of [start, '']) {

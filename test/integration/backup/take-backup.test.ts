@@ -25,7 +25,7 @@ const label = {
 const build = (name: string, renamedFrom?: string, uid = name, namespace = 'blue') =>
   buildInstance(name, { namespace, uid, status: { imageDigest: 'd', member: 'n1', renamedFrom } });
 
-describe('backup: an instance that goes before its turn', () => {
+describe('backup: an instance that disappears before it is backed up', () => {
   let directory = '';
   beforeEach(async () => (directory = await mkdtemp(path.join(tmpdir(), 'muster-backup-'))));
   afterEach(() => rm(directory, { recursive: true }));
@@ -92,7 +92,7 @@ describe('backup: an instance that goes before its turn', () => {
     assert.equal((await backUp('tell', [], [build('shop', 'former')])).reason, undefined);
   });
 
-  it('is not mistaken for another that has its name by then', async () => {
+  it('is not mistaken for a new instance with the same name', async () => {
     assert.equal((await backUp('tell', [build('web')])).isRead, true);
     assert.equal((await backUp('tell', [build('web', undefined, 'another')])).isRead, false);
   });

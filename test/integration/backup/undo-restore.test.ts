@@ -6,7 +6,7 @@ import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 
 describe('backup: undoing an overwrite', () => {
-  it('fails, and keeps the snapshot of the former disk, while that is not ready', async () => {
+  it('fails, and keeps the snapshot of the previous disk, while that snapshot is not ready', async () => {
     const snapshot = {
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Snapshot',

@@ -26,7 +26,7 @@ const readFailure = (url: string, init?: OutboundInit): Promise<string> =>
     .then((response) => response.text())
     .then(() => 'no failure', describeError);
 
-describe('base/net/outbound/fetch-outboundOutbound', () => {
+describe('base/net/outbound/fetch-outbound', () => {
   const tls = createSelfSigned();
 
   it('sends a form and bytes with their length', async () => {
@@ -38,7 +38,7 @@ describe('base/net/outbound/fetch-outboundOutbound', () => {
     assert.deepEqual([bytes.body.length, bytes.headers['content-length']], [1_000_000, '1000000']);
   });
 
-  it('trusts caBundle, and names the cause without it', async () => {
+  it('trusts caBundle, and reports the TLS error when caBundle is not set', async () => {
     await using server = await startWebServer(echo, tls);
     assert.equal((await readEcho(`${server.url}/a?b`, { caBundle: tls.cert })).url, '/a?b');
     assert.match(
@@ -61,7 +61,7 @@ describe('base/net/outbound/fetch-outboundOutbound', () => {
     assert.match(await readFailure(`${server.url}/bad`, { gzip: true }), /not valid gzip/);
   });
 
-  it('gives up on a silent server, before and in the body', async () => {
+  it('times out on a stalled server, before and during the response body', async () => {
     await using server = await startWebServer(({ url }, response) => url === '/body' && response.write('a'));
     for (const path of ['/', '/body'])
       assert.match(await readFailure(server.url + path, { idleMs: 500 }), /sent nothing for 500 ms/);

@@ -39,7 +39,7 @@ describe('base/tar/plain-files', () => {
     assert.throws(() => parseTar(Buffer.alloc(2_000, 'x')), /not a tar archive/);
   });
 
-  it('knows entries of more than 8 GiB', () => {
+  it('supports entries larger than 8 GiB', () => {
     const entry = { name: 'backup/disk', sizeBytes: 20 * 1024 ** 4 };
     assert.deepEqual(readTarHeader(formatTarHeader(entry, 0)), entry);
   });

@@ -32,7 +32,8 @@ describe('cli: archives', () => {
     });
 
   it('names the damaged disk, and passes other errors on', () => {
-    const explain = (message: string) => () => explainCorruptArchiveEntry('backup/disk', apiError('BadRequest', message));
+    const explain = (message: string) => () =>
+      explainCorruptArchiveEntry('backup/disk', apiError('BadRequest', message));
     assert.throws(
       explain('[NotSupported] checking what admin sent: its digest is sha256:1, expected sha256:2'),
       { message: /^it is damaged: the digest of backup\/disk .*; copy the file again/ },

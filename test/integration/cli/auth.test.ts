@@ -205,13 +205,13 @@ describe('cli: roles, groups, and who may do what', function () {
     assert.equal(allowed.length, 14);
   });
 
-  it('knows the groups of a linked cluster', async () => {
+  it('lists the permissions that a linked cluster has through its groups', async () => {
     await create(`${root}/clusterlinks`, own('ClusterLink', 'far', { groups: ['ops'] }));
     const { body } = await api.send('GET', `${root}/permissions?user=${linkUserName('far')}`);
     assert((body.items as unknown as Permission[]).some(({ role }) => role.name === 'muster:operator'));
   });
 
-  it('tells a tenant nothing of other namespaces', async () => {
+  it('reveals nothing about other namespaces to a tenant', async () => {
     const ask = (path: string) => api.send('GET', `${root}${path}`, undefined, as('ann'));
     for (const path of [
       '/permissions?user=olga',
@@ -223,7 +223,7 @@ describe('cli: roles, groups, and who may do what', function () {
     assert.deepEqual([code, text.includes('"red"')], [200, false]);
   });
 
-  it('takes roles away, also from a binding that others share, and with their instance', async () => {
+  it('revokes roles, also from a shared binding, and when their instance is deleted', async () => {
     const subjects = ['ann', 'eve'].map((name) => ({ kind: 'User', name }));
     const bindings = `${rbac}/namespaces/blue/rolebindings`;
     await create(bindings, {

@@ -120,7 +120,7 @@ describe('cli: muster cluster', function () {
     await refuse(['cluster', 'set', 'n1', 'nonsense', '1'], /no setting "nonsense"/);
   });
 
-  it('takes key=value, and settings of the whole cluster', async () => {
+  it('accepts key=value arguments, and cluster-wide settings', async () => {
     await run('cluster', 'set', 'n1', 'user.rack=8', 'description=front');
     assert.equal(await run('cluster', 'get', 'n1', 'user.rack'), '8\n');
     await run('cluster', 'unset', 'n1', 'user.rack');
@@ -277,7 +277,7 @@ describe('cli: muster cluster', function () {
     assert.match(stderr, /Member n2 removed/);
   });
 
-  it('completes words and names', async () => {
+  it('offers shell completion for commands and object names', async () => {
     assert.match(await run('completion', 'bash'), /complete -F _muster muster/);
     assert.match(await run('__complete', '--', 'cluster', 'r'), /^revoke-token\t/);
     assert.match(await run('__complete', '--', 'cluster', 'show', 'n'), /^n1\tmember\n/);

@@ -89,7 +89,7 @@ describe('cli: credentials in a kubeconfig', function () {
       assert.match(stdout + stderr, name);
   }
 
-  it('gives a plugin what kubectl gives it, and runs it once', async () => {
+  it('passes an exec plugin the same input as kubectl does, and runs it once', async () => {
     issue({ token: await bench.tokenFor('robot') });
     const env = [{ name: 'GREETING', value: 'hello' }];
     const file = configure({ exec: { ...exec, args: ['get', 'token'], env, provideClusterInfo: true } });

@@ -102,7 +102,7 @@ describe('cli and apiserver: objects that others depend on', function () {
     assert.match((await muster('delete app --force')).stderr, /^muster: .*protected from deletion[^\n]*\n$/);
   });
 
-  it('prints the Warnings of any command, but not the erasure that was asked for', async () => {
+  it('prints the Warnings of any command, except about a data erasure that the user requested', async () => {
     await create('Image', 'base', { source: { url: 'https://images.invalid/base.tar.xz' } });
     await create('Instance', 'user', { image: 'base', profiles: [] });
     assert.match(
@@ -158,7 +158,12 @@ describe('cli and apiserver: objects that others depend on', function () {
       return api.send('PATCH', `${members}/m1/status`, { status: { strayVolumes } }, merge);
     };
     const discard = (ids: string) =>
-      api.send('PATCH', `${members}/m1`, { metadata: { annotations: { [discardStraysAnnotation]: ids } } }, merge);
+      api.send(
+        'PATCH',
+        `${members}/m1`,
+        { metadata: { annotations: { [discardStraysAnnotation]: ids } } },
+        merge,
+      );
     await report('VolumeInUse');
     assert.match((await discard('default_old')).text, /is using the stray volume default_old/);
     await report('Volume');
@@ -180,7 +185,7 @@ describe('cli and apiserver: objects that others depend on', function () {
     assert.equal(code, 1);
   });
 
-  it('points from "volume rename" to the command that renames', async () => {
+  it('suggests the correct rename command for "volume rename"', async () => {
     assert.match((await muster('volume rename local v2 v3')).stderr, /volume move POOL\/VOLUME POOL\/NEW/);
   });
 

@@ -29,7 +29,7 @@ describe('cli/adopt/find-daemon', function () {
     assert.equal(await find('/run/incus'), '/run/incus/unix.socket /var/lib/incus');
   });
 
-  it('prefers that socket to the one in /var/lib/incus, as the client of Incus does', async () => {
+  it('prefers the socket in /run to the socket in /var/lib/incus, as the Incus client does', async () => {
     assert.equal(await find('/var/lib/incus'), '/var/lib/incus/unix.socket /var/lib/incus');
     assert.equal(await find('/var/lib/incus', '/run/incus'), '/run/incus/unix.socket /var/lib/incus');
   });

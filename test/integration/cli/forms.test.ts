@@ -18,7 +18,7 @@ const devices = {
 const stock =
   'devices: {eth0: {type: nic, nictype: bridged, parent: br}, root: {type: disk, path: /, pool: local}}';
 
-describe("cli: LXD's forms", function () {
+describe("cli: LXD's YAML formats", function () {
   this.timeout(120_000);
   let server: TestApiServer;
   let clusterApi: ClusterApiConnection;
@@ -126,7 +126,7 @@ describe("cli: LXD's forms", function () {
     );
   });
 
-  it('accepts in each edit what its show prints', async () => {
+  it('accepts the output of each show command as input to the matching edit command', async () => {
     await run('$muster network acl create www; $muster volume create local data');
     for (const [command, name] of [
       ['network', 'br'],
@@ -139,7 +139,7 @@ describe("cli: LXD's forms", function () {
       );
   });
 
-  it('leaves the input of a loop alone, and does not wait for a silent pipe', async () => {
+  it('does not consume the stdin of a shell loop, and does not block on an idle pipe', async () => {
     const loop = 'while read -r name; do $muster profile create "$name"; done';
     await run(`printf 'a1\\na2\\n' | ${loop}; printf 'b1\\nb2\\n' >names; ${loop} <names`);
     const { stderr } = await run('mkfifo silent; exec <>silent; $muster profile create c1; true');

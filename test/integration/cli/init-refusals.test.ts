@@ -12,7 +12,7 @@ import { initMember } from '../../../src/daemon/commands/init.ts';
 
 const nobody = 65_534;
 
-describe('cli/init: where a member cannot be made', () => {
+describe('cli/init: when a member cannot be created', () => {
   let dataDir = '';
 
   beforeEach(() => {
@@ -49,13 +49,13 @@ describe('cli/init: where a member cannot be made', () => {
     ['nowhere.invalid:8443', /the name nowhere\.invalid does not resolve/],
   ];
   for (const [address, message] of unreachable) {
-    it(`makes no member that nobody could reach at ${address}`, async () => {
+    it(`refuses to create a member at the unreachable address ${address}`, async () => {
       const deps = { daemon: unstarted, dataDir, report: () => undefined };
       await assert.rejects(applyInitPlan({ ...founding, address }, deps), message);
     });
   }
 
-  it('makes no member at a port that is taken', async () => {
+  it('refuses to create a member on a port that is in use', async () => {
     await using other = createServer().listen(0, '127.0.0.1');
     await once(other, 'listening');
     const { port } = other.address() as AddressInfo; // of a TCP server

@@ -24,7 +24,7 @@ describe('cli: muster project', function () {
     await rm(directory, { recursive: true, force: true });
   });
 
-  it('makes a namespace, takes --project for it, and deletes its instances only by force', async () => {
+  it('creates a namespace, selects it with --project, and deletes its instances only by force', async () => {
     assert.equal((await muster('project create blue')).code, 0);
     assert.match((await muster('project create blue')).stderr, /"blue" already exists/);
     const rows = readRows(await muster('project list'));

@@ -25,7 +25,7 @@ describe('cli/instance/shared/save-pulled-file', () => {
     );
   });
 
-  it('writes through no link', async () => {
+  it('does not write through a symlink', async () => {
     await symlink(at('mine'), at('link'));
     await assert.rejects(save('link'), /is a symbolic link/);
     assert.equal(await readFile(at('mine'), 'utf8'), 'old');

@@ -11,7 +11,7 @@ import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 import { elapse } from '../../support/elapse.ts';
 import { eventually } from '../../support/eventually.ts';
 
-describe('cli: commands that do more, or less, than they seem to', function () {
+describe('cli: safeguards for commands with unexpected effects', function () {
   this.timeout(60_000);
   const instances = '/apis/muster.dev/v1alpha1/namespaces/blue/instances';
   const merge = { 'content-type': 'application/merge-patch+json' };
@@ -36,7 +36,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('starts no replica by clearing the mode, unless forced', async () => {
+  it('refuses "project clear-replica" if it would start a replica, unless forced', async () => {
     await muster('project demote-replica blue --force');
     assert.match((await muster('project clear-replica blue')).stderr, /web would start here/);
     assert.equal((await muster('project clear-replica blue --force')).code, 0);
@@ -116,7 +116,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster('info due -n blue')).stdout, /^Due: .*spec.rebuild.*\nDue: .*spec.restore/m);
   });
 
-  it('discards no stray of which two members have a copy, until one is named', async () => {
+  it('refuses to discard a stray instance that exists on two members, unless the member is specified', async () => {
     const members = '/apis/muster.dev/v1alpha1/members';
     const stray = {
       id: 'volume_blue_data_1',
@@ -135,7 +135,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     assert.match((await muster(`stray discard ${stray.id} -y --member m2`)).stderr, /^m2 is offline/);
   });
 
-  it('copies no two files of one name into one directory', async () => {
+  it('refuses to copy two files with the same name into one directory', async () => {
     for (const line of ['push a/x b/x web/srv/', 'pull web/x db/x .'])
       assert.match((await muster(`file ${line}`)).stderr, /would overwrite each other/);
   });
@@ -152,7 +152,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     await api.send('PATCH', `${all}/${metadata.name}/status`, { status }, merge);
   }
 
-  it('stops nothing for a restart that may not start again, unless forced', async () => {
+  it('refuses to restart an instance that might not start again, unless forced', async () => {
     const refusal = buildCondition('Resolved', {
       status: 'False',
       message: 'no port 80',
@@ -171,7 +171,7 @@ describe('cli: commands that do more, or less, than they seem to', function () {
     await forced;
   });
 
-  it('names the volumes that a copy and an export do not take', async () => {
+  it('lists the volumes that a copy and an export do not include', async () => {
     await make('Instance', 'db', withVolume('data'));
     assert.match((await muster('info db -n blue')).stdout, /^Volume: data at \/srv$/m);
     assert.match((await muster('copy db trial -n blue')).stderr, /data at \/srv is not copied: trial uses/);

@@ -7,7 +7,7 @@ import { type TestClient, createTestClient } from '../../support/apiserver/api-c
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
 
-describe('cli: slips of a user who is new', function () {
+describe('cli: common mistakes of new users', function () {
   this.timeout(60_000);
   const apiVersion = 'muster.dev/v1alpha1';
   const inBlue = `/apis/${apiVersion}/namespaces/blue`;
@@ -76,7 +76,7 @@ describe('cli: slips of a user who is new', function () {
       /^muster: n2 is a member name: to move the instance there, run "muster move web --target n2"; to rename it/,
     ));
 
-  it('explains the rules for a name, and leaves no volume behind', async () => {
+  it('explains the naming rules for an invalid name, and leaves no orphaned volume', async () => {
     await refuse(
       'launch small My_Box -v data:/data',
       /^muster: Instance "My_Box" is invalid: its name must consist of lower-case [^\n]* last\n$/,
@@ -129,5 +129,6 @@ describe('cli: slips of a user who is new', function () {
   it('explains the syntax for an image of a remote', () =>
     refuse('launch nginx', /for a remote image, write .*docker:nginx/));
 
-  it('says what copies files', () => refuse('cp ./note web:/root', /"muster file push /));
+  it('suggests "muster file push" when "muster cp" is given a file', () =>
+    refuse('cp ./note web:/root', /"muster file push /));
 });

@@ -118,7 +118,7 @@ describe('cli: muster ui', function () {
     tls.destroy();
   });
 
-  it('lets no user in without the code', async () => {
+  it('admits no user without the sign-in code', async () => {
     assert.match(link.href, /^http:\/\/muster-\w{16}\.localhost:\d+\/ui\/login#code=/);
     for (const path of [maps, `/ui/..${maps}`, `/ui/%2e%2e${maps}`, '/ui/sessions', `//ui/${maps}`])
       assert.equal((await ask('GET', path, {})).code, 401, path);
@@ -129,7 +129,7 @@ describe('cli: muster ui', function () {
     assert.match((await ask('GET', '/ui/', {})).text, /without the web page/);
   });
 
-  it('signs one browser in, as the user of the kubeconfig and nobody else', async () => {
+  it('signs in one browser, and only as the user of the kubeconfig', async () => {
     const answer = await signIn();
     const { user, isForwarded } = JSON.parse(answer.text) as SessionState;
     assert.deepEqual([user?.name, isForwarded, (await signIn()).code], ['admin', true, 401]);

@@ -74,7 +74,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
   });
   after(() => sim.daemons[Symbol.asyncDispose]());
 
-  it('swaps a recreated instance and its volume with their items on another member, and back', async () => {
+  it('swaps a recreated instance and its volume with their trash items on another member, and back', async () => {
     await createOn('n3', 'old');
     await muster('delete --force db');
     await muster('volume delete local data');
@@ -97,7 +97,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     }
   });
 
-  it('does not swap a volume back that has come with its instance', async () => {
+  it('does not swap a volume again that was already restored with its instance', async () => {
     await muster('trash restore --volume data --overwrite');
     assert.equal(await read('db'), 'old,old');
     await muster('trash purge --all --yes');
@@ -113,7 +113,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     assert.equal(await read('db'), 'old,old');
   });
 
-  it('stops and starts the user of a volume that is swapped alone', async () => {
+  it('stops and restarts the instance that uses a volume when only the volume is swapped', async () => {
     await muster('trash restore --volume data --overwrite');
     assert.equal(await read('db'), 'old,later');
     await muster('trash purge --all --yes');
@@ -125,7 +125,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     await muster('delete --force --purge twin');
   });
 
-  it('keeps what a healed host returns with, through a purge of all items and a move there', async () => {
+  it('keeps the stray disks of a member that returns after healing, despite a full purge and a move there', async () => {
     await sim.patch(clusters, 'cluster', { spec: { healingThresholdSeconds: 30 } });
     await write('db', 'copied');
     await sim.patch(instances, 'db', { spec: { standby: { everySeconds: 900, member: 'n2' } } });
@@ -151,7 +151,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     assert.equal(await read('db'), 'copied,copied');
   });
 
-  it('swaps the stray with the healed copy, and restores that beside it', async () => {
+  it('swaps an adopted stray instance with its healed copy, and restores the copy under another name', async () => {
     await muster('stray adopt db');
     assert.equal(await read('db'), 'newest,newest');
     await eventually('its snapshot', 20_000, async () =>
@@ -163,7 +163,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     assert.doesNotMatch(await muster('stray list'), /db/);
   });
 
-  it('drops only the item that a shortage needs, although its space is freed late', async () => {
+  it('purges only the trash item needed to relieve low space, although its space is freed late', async () => {
     for (const [name, bytes] of [
       ['small', 10],
       ['large', 5_000],

@@ -112,7 +112,7 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     await untilNoSnapshots();
   });
 
-  it('fails and leaves no snapshot if a quota refuses that of the volume', async () => {
+  it("fails and leaves no snapshot if a quota refuses the volume's snapshot", async () => {
     await sim.create(resourceQuotas, 'few', { hard: { 'count/snapshots.muster.dev': '1' } });
     assert.match(await muster('snapshot db refused --with-volumes', 1), /exceeded quota/);
     await untilNoSnapshots();
@@ -166,7 +166,7 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     assert.match(await muster('plan -f -', 4, JSON.stringify(snapshot)), /can no longer be healed/);
   });
 
-  it('does not call a standby copy fresh once a copy shares its volume', async () => {
+  it('reports a standby copy as incomplete once a copy of the instance shares its volume', async () => {
     assert.match(await muster('copy db twin'), /Warning: Instance db: it gets no more standby copies/);
     const { status } = await sim.until(
       instances,

@@ -18,7 +18,7 @@ describe('client: the example controller', function () {
     assert((await readFile(path.join(directory, 'controller.ts'), 'utf8')).split('\n').length < 100);
   });
 
-  it('gives a DevBox an instance, follows both, and leaves an instance that it does not own alone', async () => {
+  it('creates an instance for a DevBox, watches both, and ignores an instance that it does not own', async () => {
     const sim = await SimMembers.start();
     await using _daemons = sim.daemons;
     const KUBECONFIG = path.join(sim.daemons.dataDir('n1'), 'admin.kubeconfig');

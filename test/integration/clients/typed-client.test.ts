@@ -89,7 +89,7 @@ describe('client: the typed client', function () {
     await client.apply(namespaces, { metadata: { name: client.namespace } }, mine);
   });
 
-  it('exports these names, and each kind', () => {
+  it('exports the expected public names, and each kind', () => {
     const names = [
       'ApiError',
       'configMaps',
@@ -128,7 +128,7 @@ describe('client: the typed client', function () {
     );
   });
 
-  it('rejects with the reason of the server, and refuses names that lead elsewhere', async () => {
+  it("rejects with the server's reason, and refuses names that would change the URL path", async () => {
     await put('a');
     const theirs = (force: boolean) =>
       client.apply(
@@ -145,7 +145,7 @@ describe('client: the typed client', function () {
     assert.equal((await client.list(configMaps)).length, 1);
   });
 
-  it('watches through an outage, and through the loss of its place in the history', async () => {
+  it('resumes a watch after an outage, and after its resourceVersion has expired', async () => {
     using relay = await startRelay(api.url);
     const seen = new Array<string>();
     const retries = new Array<Error>();
@@ -173,7 +173,7 @@ describe('client: the typed client', function () {
     }
   });
 
-  it('has an informer whose cache is ahead of its changes', async () => {
+  it('has an informer that updates its cache before it emits each change', async () => {
     await put('a');
     const informer = await client.informer(configMaps);
     const seen: string[] = [];

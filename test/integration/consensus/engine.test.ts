@@ -100,7 +100,7 @@ describe('consensus/engine', function () {
     assert.deepEqual((await eventually(() => again.query('SELECT a FROM t', [], deadline()))).rows, [[7]]);
   });
 
-  it('elects a leader when the one before is killed, over TLS between members', async () => {
+  it('elects a new leader when the previous leader is killed, over TLS between members', async () => {
     cluster = await startEngineCluster(3);
     const { nodes } = cluster;
     const leader = await formCluster(cluster);
@@ -162,7 +162,7 @@ describe('consensus/engine', function () {
     ]);
   });
 
-  it('cuts a member off as soon as it is removed from the directory', async () => {
+  it('disconnects a member as soon as it is removed from the member directory', async () => {
     cluster = await startEngineCluster(2);
     const leader = await formCluster(cluster);
     await leader.exec('CREATE TABLE t(a)', [], deadline());

@@ -111,7 +111,7 @@ describe('native/muster-dqlite', function () {
     await waiting;
   });
 
-  it('starts beside metadata that a power failure cut off', async () => {
+  it('starts despite a metadata file that a power failure has truncated', async () => {
     await stopNode(await startReadyNode());
     await writeFile(path.join(directory, 'metadata2'), Buffer.alloc(12, 1));
     await stopNode(await startReadyNode());
@@ -126,14 +126,14 @@ describe('native/muster-dqlite', function () {
     await assert.rejects(stat(`${root}/engine.sock`), { code: 'ENOENT' });
   });
 
-  it('waits for the node that still stops in the same directory', async () => {
+  it('waits for a previous node that is still stopping in the same directory', async () => {
     const first = await startReadyNode();
     const second = startReadyNode('--lock-wait-ms', '5000');
     await stopNode(first);
     await stopNode(await second);
   });
 
-  it('does not let another user in', async () => {
+  it('refuses connections from another Unix user', async () => {
     await startReadyNode();
     // The mode of the socket would keep them out; the helper must not depend on it.
     await chmod(root, 0o755);

@@ -88,7 +88,7 @@ describe('consensus/peer, members without a replica', function () {
     );
   });
 
-  it('are known to the leader to be alive', async () => {
+  it('are seen as online by the leader', async () => {
     const leader = await cluster.leader();
     await waitUntil(() => {
       const heard = leader.consensus.membership.lastHeard();
@@ -96,7 +96,7 @@ describe('consensus/peer, members without a replica', function () {
     });
   });
 
-  it('continue and lose nothing when their hub stops, and when the leader does', async () => {
+  it('continue without data loss when their event hub or the leader stops', async () => {
     const [spare] = spares;
     assert.ok(spare);
     const { store } = spare.consensus;

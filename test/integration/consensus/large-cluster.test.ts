@@ -11,7 +11,7 @@ import { waitUntil } from '../../support/wait-until.ts';
 
 const deadline = (): AbortSignal => AbortSignal.timeout(10_000);
 
-describe('consensus/peer, a cluster with hubs', function () {
+describe('consensus/peer, a cluster with event hubs', function () {
   this.timeout(90_000);
   /** The member that each member follows, and the times that a member has disconnected from it, as they log it. */
   const servers = new Map<string, string>();
@@ -119,7 +119,7 @@ describe('consensus/peer, a cluster with hubs', function () {
     assert.deepEqual(taken[0], [spare.self.name, { a: 1 }]);
   });
 
-  it('remembers its hub for the next start', async () => {
+  it("remembers a spare's event hub across a restart", async () => {
     const [spare = assert.fail()] = spares;
     await waitUntil(async () => {
       const [first] = await readPeersFile(path.join(spare.dataDir, 'peers.json'));

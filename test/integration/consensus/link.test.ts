@@ -94,7 +94,7 @@ describe('consensus/link', function () {
     });
   });
 
-  it('takes in a thousand clients that all connect before the first of them speaks', async () => {
+  it('accepts a thousand clients that all connect before any of them sends data', async () => {
     const known = remotes.length;
     const sockets = Array.from({ length: 1_000 }, () =>
       connectTcp(link.port, '127.0.0.1').on('error', () => undefined),

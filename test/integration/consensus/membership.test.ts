@@ -79,14 +79,14 @@ describe('consensus/membership', function () {
     await mustCommit(former.consensus.store, [put('/after', 'x')]);
   });
 
-  it('does not take the vote of the only voter', async () => {
+  it('does not demote the only voter', async () => {
     const { membership } = (await cluster.leader()).consensus;
     await assert.rejects(membership.assignRole('n1', 'spare', deadline()), (error) =>
       isConsensusError(error, 'NoQuorum'),
     );
   });
 
-  it('removes a member for good', async () => {
+  it('removes a member permanently', async () => {
     await cluster.promoteAll();
     const leader = await cluster.leader();
     const removed = await cluster.follower();
@@ -180,7 +180,7 @@ describe('consensus/membership', function () {
     await mustCommit(second.consensus.store, [put('/alone', 'x')]);
   });
 
-  it('mirrors the directory to a file, and starts from it', async () => {
+  it('mirrors the member directory to a file, and starts from that file', async () => {
     const follower = await cluster.follower();
     const file = path.join(follower.dataDir, 'peers.json');
     await waitUntil(async () => {

@@ -74,7 +74,7 @@ describe('consensus/recovery/offline-store', function () {
     }
   });
 
-  it('fills an empty directory', async () => {
+  it('creates a store in an empty directory', async () => {
     const root = await mkdtemp(path.join(tmpdir(), 'muster-offline-test-'));
     try {
       const offline = { ...base, directory: path.join(root, 'dqlite'), id: '1' };

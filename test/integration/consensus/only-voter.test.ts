@@ -11,7 +11,7 @@ const deadline = (): AbortSignal => AbortSignal.timeout(10_000);
 describe('consensus: a leader that no other member could replace', function () {
   this.timeout(90_000);
 
-  it('keeps its helper while musterd is stalled, unlike one of three voters', async () => {
+  it('keeps its dqlite helper running while musterd is stalled, unlike a leader among three voters', async () => {
     const clusters: EngineCluster[] = [];
     const exited: number[] = [];
     const lastExit = Promise.withResolvers<undefined>();

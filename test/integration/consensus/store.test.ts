@@ -82,7 +82,7 @@ describe('consensus/store, three members', function () {
 
   afterEach(() => cluster.close());
 
-  it('commits through every member and shows every watcher the same, in order', async () => {
+  it('commits through every member, and sends every watcher the same changes in order', async () => {
     const seen = cluster.members.map((member) => record(member.consensus.store, '/order/'));
     await Promise.all(
       cluster.members.flatMap(({ consensus, self }) =>
@@ -107,7 +107,7 @@ describe('consensus/store, three members', function () {
     assert.deepEqual(results.map(({ kind }) => kind).toSorted(), ['committed', 'conflict', 'conflict']);
   });
 
-  it('sees on one member what another was told is committed, after a read barrier', async () => {
+  it('reads a write that was acknowledged on another member, after a read barrier', async () => {
     const { consensus: leader } = await cluster.leader();
     const { consensus: follower } = await cluster.follower();
     for (let round = 0; round < 20; round += 1) {
@@ -117,7 +117,7 @@ describe('consensus/store, three members', function () {
     }
   });
 
-  it('continues when the helper of the leader is killed, and loses nothing that was answered', async () => {
+  it("continues when the leader's dqlite helper is killed, and loses no acknowledged write", async () => {
     const writer = await cluster.follower();
     const { store } = writer.consensus;
     await mustCommit(store, [put('/kill/before', '1')]);
@@ -191,7 +191,7 @@ describe('consensus/store, three members', function () {
     });
   });
 
-  it('fills a member that missed more than the history from a snapshot, and gives it the history', async () => {
+  it('sends a snapshot and the history to a member that lags behind the retained history', async () => {
     await cluster.close();
     cluster = await ConsensusCluster.start(1, {
       compaction: { intervalMs: 50, ageMs: 0, minRevisions: 10 },

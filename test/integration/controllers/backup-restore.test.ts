@@ -168,7 +168,7 @@ describe('controllers: a BackupRestore', function () {
     await untilNoUploads();
   });
 
-  it('waits for a member that dies during an upload only as for an offline one', async () => {
+  it('sets an item back to Waiting when its member goes offline during the upload', async () => {
     await awaitUpload('dying', [], 'b');
     await reportUploads({ members: [{ name: 'b', state: 'Fetching' }] }, false);
     await untilStates('dying', 'Uploading');
@@ -187,7 +187,7 @@ describe('controllers: a BackupRestore', function () {
     await waitUntil(async () => assert.equal(await cluster.get(backupRestores, 'brief'), undefined));
   });
 
-  it('withdraws its offer and its Image when it is deleted', async () => {
+  it("clears the instance's status.recovery and removes its Image when it is deleted", async () => {
     await awaitUpload('deleted');
     await cluster.delete(backupRestores, 'deleted');
     await waitUntil(async () => assert.equal(await cluster.get(backupRestores, 'deleted'), undefined));
@@ -195,7 +195,7 @@ describe('controllers: a BackupRestore', function () {
     await untilNoUploads();
   });
 
-  it('does the same when no client uploads, and starts no further item', async () => {
+  it('clears status.recovery and removes its Image when no client uploads, and starts no further item', async () => {
     const image = { kind: 'Image', namespace: 'default', name: 'busybox', uid: 'u', digest } as const;
     await awaitUpload('abandoned', [image]);
     const [entry] = (await getRestore('abandoned')).status?.items ?? [];
@@ -217,7 +217,7 @@ describe('controllers: a BackupRestore', function () {
     await untilStates('damaged', 'Failed', 'Absent');
   });
 
-  it('gives way to a newer restore of the same item, but not to a rejected one', async () => {
+  it('is superseded by a newer restore of the same item, but not by a rejected restore', async () => {
     const item = await awaitUpload('first');
     await restore('rejected', [item], { replace: { b: 'a' } });
     await untilPhase('rejected', 'Failed');
@@ -255,7 +255,7 @@ describe('controllers: a BackupRestore', function () {
     );
   });
 
-  describe('that replaces a lost member', () => {
+  describe('a BackupRestore that replaces a lost member', () => {
     /** Replaces c by b, while `interfere` runs right after the controller has read the instance. */
     async function replaceAgainst(name: string, interfere: () => Promise<void>): Promise<readonly unknown[]> {
       await setOnline('c', true);

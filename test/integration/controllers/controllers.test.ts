@@ -57,7 +57,7 @@ describe('controllers', function () {
     return counts;
   }
 
-  it('spreads ten instances that come at once over three members', async () => {
+  it('spreads ten concurrently created instances over three members', async () => {
     await createInstances(
       cluster,
       Array.from({ length: 10 }, (_, index) => `web-${index}`),
@@ -90,7 +90,7 @@ describe('controllers', function () {
     });
   });
 
-  it('puts instances that come at once on one member when they name the same new volume', async () => {
+  it('places concurrently created instances on one member when they reference the same new volume', async () => {
     const metadata = { name: 'data', namespace: 'default' };
     const { apiVersion, kind } = storageVolumes;
     await cluster.create(storageVolumes, { apiVersion, kind, metadata, spec: { pool: 'default' } });
@@ -124,7 +124,7 @@ describe('controllers', function () {
     assert.equal(await read('Ready'), before);
   });
 
-  it('gives a snapshot its instance as owner and its member, and deletes it when it expires', async () => {
+  it("sets a snapshot's owner and member from its instance, and deletes the snapshot when it expires", async () => {
     await createInstances(cluster, ['web']);
     const build = (name: string, expiresAt?: string) => ({
       apiVersion: snapshots.apiVersion,
@@ -223,7 +223,7 @@ describe('controllers', function () {
     });
   });
 
-  it('gives a subnet to one of two networks that come at once, and to the other once it is free', async () => {
+  it('assigns a contested subnet to one of two concurrent networks, and to the other once it is free', async () => {
     const subnets = { good: '10.50.0.1/24', twin: '10.50.0.9/24' };
     await Promise.all(
       Object.entries(subnets).map(([name, address]) =>
@@ -299,7 +299,7 @@ describe('controllers', function () {
     });
   });
 
-  it('gives a reserved address to the first who asks, and to the next once it is free', async () => {
+  it('assigns a reserved address to the first instance that requests it, and to the next once it is free', async () => {
     const reserving = (name: string, network: object) =>
       buildInstance(name, {
         spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ...network } } } },

@@ -102,7 +102,7 @@ describe('controllers: the rules that hold for every kind', function () {
   });
   after(() => members.daemons[Symbol.asyncDispose]());
 
-  it('knows who creates each kind', () =>
+  it('lists the creator of every kind', () =>
     assert.deepEqual(
       new Set(Object.values(creators).flat()),
       new Set(Object.values(kinds).map(({ kind }) => kind)),
@@ -124,7 +124,7 @@ describe('controllers: the rules that hold for every kind', function () {
       await untilReady(instances, 'web-0');
     });
 
-  it("renames an instance in a set's template without a rollout, and keeps its trash from a namesake", async () => {
+  it('updates set templates without a rollout on an instance rename, and ties trash items to the new name', async () => {
     await muster('rebuild db --force');
     const [first, replica] = await Promise.all(['db', 'web-0'].map((name) => untilReady(instances, name)));
     assert.match(await muster('rename db main'), /renamed to main/);
@@ -147,7 +147,7 @@ describe('controllers: the rules that hold for every kind', function () {
     assert.deepEqual([metadata.uid, spec.boot.after], [replica.metadata.uid, ['main']]);
   });
 
-  it('keeps the version of that template in a write from a file, unless it names the namesake', async () => {
+  it("keeps a set's template hash after a rename, unless a write references the old instance name again", async () => {
     const patch = async (change: object) => hashTemplate(await members.patch(instanceSets, 'web', change));
     const { status } = await untilReady(instanceSets, 'web');
     assert.equal(await patch({ metadata: { annotations: null } }), status.stableHash);

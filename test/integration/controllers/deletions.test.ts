@@ -129,7 +129,7 @@ describe('controllers: the only voter', function () {
     assert.equal((await cluster.get(instances, 'web'))?.metadata.deletionTimestamp, undefined);
   });
 
-  it('leaves once another one has a vote', async () => {
+  it('is removed once another member has become a voter', async () => {
     cluster.heard.set('b', 0);
     await waitUntil(async () => {
       assert.equal(cluster.nodes.get('b')?.role, 'voter');

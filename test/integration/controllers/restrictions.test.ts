@@ -67,7 +67,7 @@ describe('controllers: a Restriction', function () {
     await untilListed([]);
   });
 
-  it('has an instance wait for a member of its groups, and continue when it is loosened', async () => {
+  it('keeps an instance pending without a member in the allowed groups, until the Restriction is relaxed', async () => {
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: [] } });
     await untilListed(['Instance old clusterGroups']);
     await cluster.create(instances, buildInstance('new'));
@@ -82,7 +82,7 @@ describe('controllers: a Restriction', function () {
     await waitUntil(async () => assert.equal((await cluster.get(instances, 'new'))?.status?.member, 'a'));
   });
 
-  it('has a volume from another cluster wait for a member of its groups, too', async () => {
+  it('keeps a volume from another cluster pending without a member in the allowed groups', async () => {
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: [] } });
     await untilListed(['Instance new clusterGroups', 'Instance old clusterGroups']);
     await cluster.create(storageVolumes, {

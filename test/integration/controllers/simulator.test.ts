@@ -41,7 +41,7 @@ describe('controllers, with simulated members', function () {
     assert.equal(api.countWrites(instances) - (atRest[0] ?? 0), 3);
   });
 
-  it('keep anti-affinity among instances that come at once', async () => {
+  it('enforce anti-affinity among concurrently created instances', async () => {
     await using simulator = await startSimulator(buildHosts(40));
     await simulator.create(buildMany(50, { placement: { antiAffinity: withWeb } }));
     const chosen = listPlaced(simulator).map(({ status }) => status?.member);

@@ -4,10 +4,10 @@ import { buildInstance, buildVolume } from '../../support/build-objects.ts';
 import { startControllerCluster } from '../../support/controllers/controller-cluster.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
-describe('controllers: a volume on an evacuated member, whose user has no member', function () {
+describe('controllers: a volume on an evacuated member, used by an unplaced instance', function () {
   this.timeout(60_000);
 
-  it('moves as soon as another member can take that user', async () => {
+  it('moves as soon as another member can host the instance', async () => {
     const cluster = await startControllerCluster();
     const getStatus = async () => (await cluster.get(storageVolumes, 'data'))?.status;
     try {

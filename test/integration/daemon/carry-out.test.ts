@@ -30,7 +30,7 @@ async function found(): Promise<KeyedCertificate> {
 }
 
 /** On a real data directory, cut short at each place where something outside of it is asked. */
-describe('daemon: a member that carries out a step of an exchange', () => {
+describe('daemon: a member that performs a step of a CA rotation', () => {
   let root = '';
   let dataDir: DataDir;
   let former: KeyedCertificate;

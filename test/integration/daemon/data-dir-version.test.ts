@@ -56,13 +56,13 @@ describe('daemon: the version of the data directory', function () {
     for (const file of ['b.tar', 'd.tar']) await assert.rejects(importInShop(file), /no such file/);
   });
 
-  it('shares no file of a release that already separated the namespaces', async () => {
+  it('does not share the import files of a release that already separated them by namespace', async () => {
     await write({ 'import/a.tar': 'a', 'import/default/b.tar': 'b' });
     await migrate();
     for (const file of ['a.tar', 'b.tar']) await assert.rejects(importInShop(file), /no such file/);
   });
 
-  it('overwrites no file to import', async () => {
+  it('overwrites no import file during the migration', async () => {
     await write({ 'import/a.tar': 'old', 'import/default/a.tar': 'new' });
     await migrate();
     assert.deepEqual([await read('import/a.tar'), await read('import/default/a.tar')], ['old', 'new']);

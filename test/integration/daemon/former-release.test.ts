@@ -65,7 +65,7 @@ describe('daemon: the data of a former release', function () {
     assert.deepEqual(gear?.spec, { color: 'red', size: 3 });
   });
 
-  it('is brought to the kinds and the feature level of this release', async () => {
+  it('is migrated to the kinds and the feature level of this release', async () => {
     await waitUntilFound('the kinds of this release', async () => {
       const { items } = await api().list(customResourceDefinitions, {}, limit());
       const names = items.map(({ metadata }) => metadata.name);
@@ -79,7 +79,7 @@ describe('daemon: the data of a former release', function () {
     });
   });
 
-  it('is changed, applied to and deleted like what this release wrote', async () => {
+  it('can be updated, applied to and deleted like data written by this release', async () => {
     const before = await api().get(profiles, web('small'), limit());
     const patched = await api().mergePatch(
       profiles,

@@ -59,7 +59,7 @@ describe('daemon: asking to join', () => {
     assert.equal(await join([elsewhere, elsewhere, elsewhere, joined], Date.now() + 60_000), '7');
   });
 
-  it('reports why it is refused, also where the clock of the host calls its token expired', async () => {
+  it("reports the cluster's reason for a refusal, also if the token has expired by the host's clock", async () => {
     const refused = { code: 409, body: { message: 'the cluster already has a member named b' } };
     await assert.rejects(join([refused], 0), /refused: the cluster already has a member named b/);
     const forgotten = { code: 403, body: { message: 'the join token for b is not valid: it was used' } };

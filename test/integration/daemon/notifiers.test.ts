@@ -89,7 +89,7 @@ describe('daemon: Notifiers', function () {
     await server[Symbol.asyncDispose]();
   });
 
-  it('sends a signed test request, and then the chosen Events that are newer than itself', async () => {
+  it('sends a signed test request, and then the selected Events that are newer than the Notifier', async () => {
     await record('old', 'Broken');
     await add('first', { match: [{ kind: 'Toy', reason: 'Broken' }] });
     await until('first', 'Delivered');
@@ -151,7 +151,7 @@ describe('daemon: Notifiers', function () {
     await sim.remove(notifiers, 'hidden');
   });
 
-  it('is not for tenants, who cannot forge the Events of a topic either', async () => {
+  it('denies tenants access to Notifiers, and does not let them forge the Events of a topic', async () => {
     const adminTls = readKubeconfig(`${sim.daemons.dataDir('n1')}/admin.kubeconfig`);
     const tenant = await createTenant({ url: adminTls.server, adminTls, namespace: 'default2' });
     const metadata = { name: 'x', namespace: 'default2' };
@@ -183,7 +183,7 @@ describe('daemon: Notifiers', function () {
     }
   });
 
-  it("quotes a message about a tenant's object, which has no path of the host", async () => {
+  it("quotes a message about a tenant's object, without any host path", async () => {
     await add('paths', { match: [{ kind: 'Image', type: 'Warning' }] });
     await until('paths', 'Delivered');
     await sim.create(images, 'absent', { source: { member: 'n1', file: 'absent.tar' } });
@@ -206,7 +206,7 @@ describe('daemon: Notifiers', function () {
     await sim.remove(notifiers, 'paths');
   });
 
-  it('reports a failed backup, and the loss of the leader from its successor', async () => {
+  it('reports a failed backup, and has the new leader report the loss of the previous leader', async () => {
     await add('topics');
     await until('topics', 'Delivered');
     await sim.create(backupSchedules, 'nightly', { to: '/proc/none', member: 'n2', run: 'now' });

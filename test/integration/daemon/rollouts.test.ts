@@ -65,7 +65,7 @@ describe('daemon: rollouts on simulated hosts', function () {
   });
   after(() => sim.daemons[Symbol.asyncDispose]());
 
-  it('changes in place, restarts only if needed, and undoes', async () => {
+  it('updates replicas in place, restarts them only if needed, and undoes the rollout', async () => {
     const before = await create('live', inPlace);
     await change('live', { resources: { memory: '80Mi' } });
     await until('live');
@@ -139,14 +139,14 @@ describe('daemon: rollouts on simulated hosts', function () {
     assert.equal((await list('held'))[0]?.spec.running, false);
   });
 
-  it('rolls out a template that is stopped', async () => {
+  it('rolls out a template whose instances are set to be stopped', async () => {
     await create('cold', { ...inPlace, template: { spec: { image: 'busybox', running: false } } });
     await change('cold', { description: 'new' });
     const { status } = await until('cold');
     assert.deepEqual([status?.updatedReplicas, status?.readyReplicas], [2, 0]);
   });
 
-  it('restarts and replaces with a surge, which it removes', async () => {
+  it('restarts and replaces replicas with a surge replica, which it then removes', async () => {
     const before = await create('wide', { updateStrategy: { maxUnavailable: 0, maxSurge: 1 } });
     assert.equal((await muster('restart wide')).code, 0);
     await until('wide');

@@ -60,7 +60,7 @@ describe('daemon: a pool that all members share', function () {
   });
   after(() => sim.daemons[Symbol.asyncDispose]());
 
-  it('brings a volume to the member of its user', async () => {
+  it('reassigns a volume to the member of the instance that uses it', async () => {
     await sim.create(storageVolumes, 'data', { pool: 'common', member: 'n1' });
     await sim.until(storageVolumes, 'data', ({ status }) => isTrue(status, 'Ready'));
     await launch('web', 'n2', { devices: { root, data } });
@@ -83,7 +83,7 @@ describe('daemon: a pool that all members share', function () {
     await assertAllOn('n3');
   });
 
-  it('moves it out of the pool, and leaves only its volume there', async () => {
+  it('moves an instance out of the shared pool, and leaves only its custom volume there', async () => {
     await send('n1', 'local');
     await untilOn('web', 'n1');
     await sim.untilKnownTo('web', ['n1']);
@@ -128,7 +128,7 @@ describe('daemon: a pool that all members share', function () {
     await assertAllOn('n3');
   });
 
-  it('breaks no lock without a healing', async () => {
+  it('does not break a disk lock unless the instance is healed', async () => {
     await launch('twin', 'n2', { devices: { root } });
     const { status: { epoch = 0 } = {} } = await sim.patch(instances, 'twin', { spec: { placement: null } });
     await sim.crash('n2');
@@ -181,7 +181,7 @@ describe('daemon: a pool that all members share', function () {
     });
   }
 
-  it("lets only the pool's keeper report an orphaned disk, and delete it on request", async () => {
+  it('lets only the member that manages the pool report an orphaned disk, and delete it on request', async () => {
     const id = 'default_lost_0123456789ab';
     // All that is left of it, as after a deletion that was cut off.
     mkdirSync(inPool(`instances/${id}@early`));

@@ -9,7 +9,7 @@ import { waitUntilFound } from '../../support/wait-until.ts';
 // mocha's limit for each test ends what hangs; a limit for the whole file would depend on the files before it.
 const { signal } = new AbortController();
 
-describe('daemon: starts that meet trouble', function () {
+describe('daemon: startup failures', function () {
   this.timeout(30_000);
   let cluster: DaemonCluster;
 
@@ -34,7 +34,7 @@ describe('daemon: starts that meet trouble', function () {
     });
   }
 
-  it('founds the cluster once, also when the first start was cut off', async () => {
+  it('bootstraps the cluster only once, also if the first start was interrupted', async () => {
     await cluster.start('n1');
     await waitUntilOnline();
     const clusterApi = cluster.api('n1');
@@ -75,7 +75,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.equal(await clusterApi.get(storagePools, { name: 'local' }, signal), undefined);
   });
 
-  it('does not found a second cluster when its database is lost', async () => {
+  it('does not bootstrap a second cluster when its database is lost', async () => {
     await cluster.start('n1');
     await cluster.stop('n1');
     await rename(fileOf('n1', 'dqlite'), fileOf('n1', 'lost'));
@@ -92,7 +92,7 @@ describe('daemon: starts that meet trouble', function () {
     assert.match(stderr, /^musterd: the keys in .* cannot be used: .*they belong to different clusters\n$/);
   });
 
-  it('refuses a config file that makes no sense', async () => {
+  it('refuses an invalid config file', async () => {
     await writeFile(fileOf('n1', 'config.json'), '{"name": "n1"}');
     const { code, stderr } = await run('n1');
     assert.equal(code, 1);

@@ -11,7 +11,7 @@ import { waitUntilFound } from '../../support/wait-until.ts';
 const { signal } = new AbortController();
 const manifests = [path.join(import.meta.dirname, '..', '..', '..', 'manifests', 'default')];
 
-describe('daemon: pools and volumes in the words of lxc', function () {
+describe('daemon: lxc-style commands for pools and volumes', function () {
   this.timeout(180_000);
   let cluster: DaemonCluster;
 
@@ -55,7 +55,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.deepEqual([code === 0, /no setting "speed"/.test(complaint)], [false, true]);
   });
 
-  it('makes a volume that an instance uses, and takes it away', async () => {
+  it('creates a volume, attaches it to an instance, and detaches it', async () => {
     await succeed('launch busybox web');
     await succeed('storage volume create fast data size=1GiB');
     await succeed('storage volume attach fast data web /srv');
@@ -76,7 +76,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     assert.match(await succeed('volume list fast'), /data +2GiB/);
   });
 
-  it('refuses to delete it while an instance uses it', async () => {
+  it('refuses to delete a volume while an instance uses it', async () => {
     assert.match((await muster('volume delete fast data'))[2], /"data" is used by web/);
     assert.doesNotMatch(await succeed('volume list -o yaml'), /deletionTimestamp/);
   });

@@ -120,7 +120,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
     assert.equal(state, 'Complete', message);
   });
 
-  it('refuses to update a host that does not run the package, whoever asks', async () => {
+  it('refuses any user the update of a host that was not installed from the package', async () => {
     assert.match(
       (await muster('cluster', 'upgrade', '--yes')).stderr,
       /cannot upgrade: member a was not installed from the package/,

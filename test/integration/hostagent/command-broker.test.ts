@@ -139,7 +139,7 @@ describe('hostagent/exec/command-broker', () => {
       rmSync(directory, { recursive: true });
     });
 
-    it('answers at the deadline though the command cannot be killed, and starts no second one', async () => {
+    it('returns at the deadline although the command cannot be killed, and does not start it a second time', async () => {
       assert.equal(await read('letter'), 'dear');
       disk.hang();
       // Long enough for the file system to take the request, also on a busy machine: before that it can be killed.

@@ -24,7 +24,7 @@ import { readLog } from '../../../src/hostagent/instance/backend/console-log/rea
 import type { LogOptions } from '../../../src/hostagent/instance/driver.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
-describe('hostagent: the times of a console log', () => {
+describe('hostagent: the timestamps of a console log', () => {
   let directory = '';
   let logs: ConsoleLogs;
   let over: AbortController;
@@ -54,7 +54,7 @@ describe('hostagent: the times of a console log', () => {
       '$1',
     );
 
-  it('reads a missing log as empty, and a log without times as of its last write', async () => {
+  it('reads a missing log as empty, and dates a log without timestamps by its last write', async () => {
     assert.equal(await read(), '');
     write('a\nb\n', 10);
     assert.equal(await read(), '10 a\n10 b\n');
@@ -118,7 +118,7 @@ describe('hostagent: the times of a console log', () => {
     assert.equal(await next(), 'e\n');
   });
 
-  it('thins bursts of marks first, and keeps the last mark', () => {
+  it('thins out bursts of timestamps first, and keeps the last timestamp', () => {
     const marks = Array.from({ length: maxMarks }, (_, index) => ({
       sizeBytes: index + 1,
       checksum: 0,

@@ -12,7 +12,7 @@ import type { LxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts'
 import { LxcStateCache } from '../../../src/hostagent/instance/lxc/lxc-state-cache.ts';
 import { hasEndedByItself } from '../../../src/hostagent/instance/plan-with-restarts.ts';
 
-describe('looks at a container that others work on', () => {
+describe('observing a container during concurrent operations', () => {
   const name = 'default_web';
   const spec = { name, uid: 'u', epoch: 1 } as RuntimeSpec; // a look reads no more of it
   const { signal } = new AbortController();

@@ -110,12 +110,12 @@ describe('hostagent/host-paths', () => {
     });
   }
 
-  it('ends at a loop of links', async () => {
+  it('stops resolving at a symlink loop', async () => {
     link('loop', 'loop');
     await assert.rejects(resolve('loop'), refusal);
   });
 
-  it('does not distrust the target of a link that replaces a nested grant', async () => {
+  it('still trusts symlinks in the target of a symlink that replaces a nested granted directory', async () => {
     await grant('share');
     link('share/sub');
     await grant('share/sub');

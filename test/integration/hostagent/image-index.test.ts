@@ -100,7 +100,7 @@ describe('hostagent/image: the index of a remote', () => {
     });
   }
 
-  it('is trusted for a minute without validators, but not for an update or a missing alias', async () => {
+  it('is cached for a minute without ETag or Last-Modified, except for an update or a missing alias', async () => {
     const change = (start: string, aliases = 'os'): void => publish([describeProduct(start, { aliases })]);
     change('a1');
     await find('os');
@@ -144,7 +144,7 @@ describe('hostagent/image: the index of a remote', () => {
     assert.equal(await findDigest('cd', { digest: `sha256:${hex('cd9')}` }), 'cd9');
   });
 
-  it('passes on the requirements of a product', async () => {
+  it('passes on the image requirements of a simplestreams product', async () => {
     publish([describeProduct('a1', { requirements: { cgroup: 'v2', secureboot: false, odd: {} } })]);
     assert.deepEqual((await find('a1')).properties, {
       'requirements.cgroup': 'v2',
@@ -158,7 +158,7 @@ describe('hostagent/image: the index of a remote', () => {
     assert.deepEqual(await buffer(await source.open(signal)), content);
   });
 
-  it('keeps addresses that are not public closed behind a proxy', async () => {
+  it('blocks non-public addresses also when a proxy is used', async () => {
     await using proxy = await startTinyproxy({ hosts: '127.0.0.1 images.muster.test' });
     using _ = useProxySettings(() => ({ http: proxy.url, ignoreHosts: [] }));
     url = url.replace('127.0.0.1', 'images.muster.test');

@@ -104,7 +104,7 @@ describe('hostagent/image', () => {
     assert.deepEqual(entriesOf('b'), []);
   });
 
-  it('refuses an archive that would take the memory of the host to read', async () => {
+  it("refuses an archive that would exhaust the host's memory when read", async () => {
     // A name of 200 MB, for which tar takes three times as much. Packed, it is small.
     const sizeBytes = 200 * 1024 * 1024;
     const text = 'architecture: x86_64\n';
@@ -178,7 +178,7 @@ describe('hostagent/image', () => {
     assert.deepEqual(entriesOf('b'), []);
   });
 
-  it('reads only one stream when two ask for the same image', async () => {
+  it('reads only one stream when two callers request the same image', async () => {
     const store = openStore('c');
     let opened = 0;
     const source = { description: 'm', open: () => ((opened += 1), fromFile().open()) };
@@ -402,7 +402,7 @@ describe('hostagent/image', () => {
       },
     ] as const;
     for (const [index, { make, right, wrong }] of contents.entries()) {
-      it(`accepts only as a ${right} the result of: ${make}`, async () => {
+      it(`accepts an image only for a ${right} if it was built with: ${make}`, async () => {
         const member = `typed${index}`;
         const buildFor = (type: typeof right) =>
           build(member, noPeer, {}, { type, source: { file: 'it', member } });
@@ -478,7 +478,7 @@ describe('hostagent/image', () => {
       }
     });
 
-    it('fetches from another member', async () => {
+    it('fetches an image from another member', async () => {
       const agent = build('m2', () => Promise.resolve(contentOf(readFileSync(tarball))), {
         ...known,
         digest,
@@ -512,7 +512,7 @@ describe('hostagent/image', () => {
       }).timeout(20_000);
     }
 
-    it('does not keep what another member falsified', async () => {
+    it('discards an image that another member has tampered with', async () => {
       const agent = build('m3', () => Promise.resolve(contentOf(Buffer.from('something else'))), {
         ...known,
         digest,

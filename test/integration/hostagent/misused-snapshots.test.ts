@@ -103,7 +103,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     await assert.rejects(fetchFrom({ ...early, metadata }), /it is fetched/);
   });
 
-  it('does not count on the limit of a volume after a restore has failed', async () => {
+  it("does not assume that a volume's size limit is still set after a failed restore", async () => {
     const deps = {
       trash: noTrash,
       ...(await openMember()),

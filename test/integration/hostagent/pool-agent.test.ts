@@ -184,7 +184,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.match(part.message ?? '', /members m1 and m2 both have the host name/);
   });
 
-  it('grows a pool in a file, and keeps it in use when it is told to shrink', async () => {
+  it('grows a file-backed pool, and keeps it in use when a smaller size is requested', async () => {
     const world = await open(at('fast.img'), { driver: 'btrfs', size: '256MiB' });
     await using _ = { [Symbol.asyncDispose]: () => world.forget() };
     assert.equal((await world.run())?.totalBytes, 256 * 1024 ** 2);

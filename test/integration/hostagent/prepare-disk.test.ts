@@ -25,7 +25,7 @@ const snapshot = {
   status: { takenAt: '2026-01-01T00:00:00Z' },
 };
 
-describe('hostagent/instance/disk/prepare-disk: a wish that changes while its job is under way', () => {
+describe('hostagent/instance/disk/prepare-disk: a spec that changes while its disk job is running', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'muster-prepare-'));
@@ -102,7 +102,7 @@ describe('hostagent/instance/disk/prepare-disk: a wish that changes while its jo
       assert.equal(await member.pass({}), 'ready');
     });
 
-    it(`limits a disk again whose replacement failed halfway and was taken back: ${JSON.stringify(desired)}`, async () => {
+    it(`reapplies a disk's size limit after its replacement failed and was withdrawn: ${JSON.stringify(desired)}`, async () => {
       const { driver, jobs, pass } = await openMember();
       const disk: { limit?: number | undefined } = {};
       const apply = driver.apply.bind(driver);
@@ -121,7 +121,7 @@ describe('hostagent/instance/disk/prepare-disk: a wish that changes while its jo
     });
   }
 
-  it('leaves no disk behind in the pool that was named first', async () => {
+  it('leaves no orphaned disk in the pool that the spec named first', async () => {
     const member = await openMember();
     const letGo = member.holdJobs();
     await member.pass({}, 'one');

@@ -41,7 +41,7 @@ describe('hostagent/record-store, on a real directory', () => {
     assert.deepEqual(await records.get(id), { uid, object });
   });
 
-  it('lets volumes be made beside one whose ids cannot be read', async () => {
+  it('creates volumes although the ID range of another volume cannot be read', async () => {
     const all = { base: 1_000_000, count: 65_536 * 10 };
     const records = createRecordStore<IdRangeRecord>(at('ids'));
     const given = await createIdBook(all, records).take('a');

@@ -20,7 +20,7 @@ import { startImageServer, type ImageServer } from '../../support/servers/image-
 
 const signal = new AbortController().signal;
 
-describe('hostagent/image: what comes over the network', () => {
+describe('hostagent/image: image downloads', () => {
   let directory: string;
   let broker: CommandBroker;
   let server: ImageServer;
@@ -79,7 +79,7 @@ describe('hostagent/image: what comes over the network', () => {
   });
   const small = { remote: 'ours', alias: 'small' };
 
-  it('keeps an image of two files as one, under the digest of both', async () => {
+  it('stores a split image as one image, under the digest of both files', async () => {
     const image = await bring(small);
     assert.deepEqual(
       [image.digest, image.architecture, image.file.compression, image.file.isBare],
@@ -90,7 +90,7 @@ describe('hostagent/image: what comes over the network', () => {
     assert.match(told.at(-1) ?? '', /^100 % of 1 MiB$/);
   });
 
-  it('has another member take over both files', async () => {
+  it('lets another member fetch both files of a split image', async () => {
     const { metadataBytes } = await bring(small);
     const content = await readContent(server.digest);
     await store.remove(server.digest);
@@ -164,7 +164,7 @@ describe('hostagent/image: what comes over the network', () => {
     await assert.rejects(bring({ url: `${server.url}/none.tar.xz` }), /answered 404/);
   });
 
-  it('reads no more than was announced', async () => {
+  it('reads no more bytes than the announced size', async () => {
     server.intervene = ({ url = '' }, response) => {
       if (!url.endsWith('meta.tar.xz')) return false;
       response.writeHead(200).end(Buffer.alloc(1_000_000));

@@ -96,7 +96,7 @@ describe('hostagent/instance/disk/prepare-disk: restored backups and pool moves'
     };
   }
 
-  it('gives the disk of a backup the IDs that it had, and takes that number from no other image', async () => {
+  it('gives a disk restored from a backup its previous ID range size, and ignores that size in other images', async () => {
     const { deps, disks } = await openMember();
     const counts: unknown[] = [];
     disks.create = (_pool, _volume, _from, shape) => `${counts.push(shape?.idCount)}`;

@@ -15,7 +15,7 @@ import { waitUntil } from '../../support/wait-until.ts';
 
 const mebibyte = 1024 * 1024;
 
-describe('hostagent/exec/session-runner', () => {
+describe('hostagent/exec/session-runner: exec sessions', () => {
   let broker: CommandBroker;
   let sessions: SessionRunner;
   const directory = mkdtempSync(join(tmpdir(), 'muster-sessions-'));
@@ -55,7 +55,7 @@ describe('hostagent/exec/session-runner', () => {
     ]);
   });
 
-  it('closes the streams of a program that has ended before anybody listened', async () => {
+  it('closes the streams of a program that exited before a reader was attached', async () => {
     const opened = await Promise.all(Array.from({ length: 20 }, () => open('true')));
     const streams = opened.flatMap(({ stdout, stderr }) => [stdout.resume(), stderr.resume()]);
     await waitUntil(() => {
@@ -70,7 +70,7 @@ describe('hostagent/exec/session-runner', () => {
     assert.equal(statSync(socketPath).mode & 0o777, 0o600);
   });
 
-  it('gives the program its environment and nothing of ours', async () => {
+  it('gives the program only its own environment, without the variables of musterd', async () => {
     const session = await open('env; ls /proc/self/fd; readlink /proc/self/fd/1', {
       environment: { PATH: '/usr/bin:/bin', COLOR: 'a b=c' },
       directory: '/usr',
@@ -129,7 +129,7 @@ describe('hostagent/exec/session-runner', () => {
     ]);
   });
 
-  it('carries any amount in little memory, at the pace of the reader', async () => {
+  it('streams any amount of data in bounded memory, with backpressure from the reader', async () => {
     const session = await open(`head -c ${64 * mebibyte} /dev/zero`);
     await elapse(300, 'fault');
     const { rss } = process.memoryUsage();
@@ -140,7 +140,7 @@ describe('hostagent/exec/session-runner', () => {
     assert.deepEqual([bytes, await session.ended], [64 * mebibyte, 0]);
   });
 
-  it('is not held up by a stream that nobody reads', async () => {
+  it('is not blocked by an unread stream', async () => {
     const session = await open('head -c 100000000 /dev/zero >&2 & echo done; sleep 60');
     const [first] = await Promise.all([
       new Promise((resolve) => session.stdout.once('data', resolve)),
@@ -169,7 +169,7 @@ describe('hostagent/exec/session-runner', () => {
     await waitUntil(() => assert.deepEqual(pids.map(isAlive), [false, false]));
   });
 
-  it('ends when the broker does', async () => {
+  it('ends a session when the command broker exits', async () => {
     const own = createCommandBroker(silentLogger);
     const other = createSessionRunner(own, join(directory, 'other.sock'));
     const command = { words: ['sh', '-c', 'sleep 60 & echo $$ $!; wait'], environment: { PATH: '/bin' } };

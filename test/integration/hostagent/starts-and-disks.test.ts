@@ -68,7 +68,7 @@ function createHold() {
   };
 }
 
-describe('hostagent: a start, and work that needs a disk at rest', () => {
+describe('hostagent: an instance start during operations that need an idle disk', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'muster-starts-'));
@@ -173,7 +173,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       assert.deepEqual(member.told, ['createSnapshot', 'start']);
     });
 
-    it(`freezes one that was just starting for a snapshot of its ${of.kind}`, async () => {
+    it(`freezes a container that was just starting, for a snapshot of its ${of.kind}`, async () => {
       const member = await openMember(buildSnapshot(of, {}));
       member.work.end();
       const started = member.start();
@@ -198,7 +198,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     });
   }
 
-  it('reports that a snapshot is being taken only once that has lasted, however often it is reconciled', async () => {
+  it('reports a snapshot as in progress only after a delay, however often it is reconciled', async () => {
     const member = await openMember(buildSnapshot(sources[0], {}));
     await member.snapshot();
     await member.work.begun;

@@ -6,7 +6,11 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { discardStraysAnnotation, forceRemovalAnnotation, instanceFinalizer } from '../../../src/api/names.ts';
+import {
+  discardStraysAnnotation,
+  forceRemovalAnnotation,
+  instanceFinalizer,
+} from '../../../src/api/names.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { InstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import { HealthMonitor } from '../../../src/hostagent/instance/health/health-monitor.ts';
@@ -34,7 +38,7 @@ const signal = new AbortController().signal;
 const hostName = 'default_web';
 const id = volumeName(hostName, 'u1');
 
-describe('hostagent/strays, with a disk that comes and goes', () => {
+describe('hostagent/strays: orphaned instances on an intermittently available disk', () => {
   let directory = '';
 
   beforeEach(() => {
@@ -174,7 +178,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
     assert.deepEqual([[...pool.volumes], await records.listOf(hostName)], [[], []]);
   });
 
-  it('removes the disk of a deleted instance also when another one has its name by then', async () => {
+  it('removes the disk of a deleted instance although a new instance has the same name', async () => {
     const { pool, records, run, place } = await open();
     const record = await records.get(id);
     assert(record !== undefined && record !== 'unreadable');
@@ -184,7 +188,7 @@ describe('hostagent/strays, with a disk that comes and goes', () => {
     assert.deepEqual([[...pool.volumes], await records.listOf(hostName)], [[], []]);
   });
 
-  it('removes half a disk that a live move has brought, when its instance is healed to this member', async () => {
+  it('removes the partial disk of a live move when its instance is healed to this member', async () => {
     const { cache, clusterApi, pool, records, run } = await open();
     const status = { member: 'm1', epoch: 2, healed: { from: 'm2', epoch: 2, at: '2026-01-01T00:00:00Z' } };
     cache.instance = await clusterApi.create(instances, { ...buildInstance('u1'), status });

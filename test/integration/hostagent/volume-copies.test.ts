@@ -21,7 +21,7 @@ import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.t
 import { noTrash } from '../../support/no-trash.ts';
 
 describe('hostagent/volume/volume-copies', () => {
-  it('lets no move overwrite the volume of a stray', async () => {
+  it('lets no move overwrite the volume of a stray (orphaned) instance', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
     // It was healed away from b with web, and another instance brings it back.
     const volume = buildVolume('data', {

@@ -99,14 +99,14 @@ describe('limits: no request blocks a member', function () {
       }
     });
 
-    it('takes one large field of each kind', async () => {
+    it('accepts one large field in an object of each kind', async () => {
       for (const [index, cases] of [...listSchemaCases().values()].entries()) {
         const { name, build } = cases[index % cases.length] ?? assert.fail('a kind has no field');
         assert.notEqual((await member.send(name, build())).code, 404, name);
       }
     });
 
-    describe('products and expansions', () => {
+    describe('small requests that expand into a large amount of work', () => {
       before(async () => {
         for (const request of listSetUp())
           assert.ok((await member.send('a large object', request)).code < 300);

@@ -174,7 +174,7 @@ describe("LXD's API: access", function () {
     assert.match((await lxc('second', 'remote', 'add', 'prod', token)).stderr, /wrong, used or expired/);
   });
 
-  it('fits every member with one pinned certificate', async () => {
+  it('lets a client connect to every member with the same pinned certificate', async () => {
     const { cluster } = member;
     assert.equal((await cluster.join('n2', await cluster.token('n1', 'n2'))).code, 0);
     await cluster.start('n2', [], 'sim');
@@ -425,7 +425,7 @@ describe("LXD's API: access", function () {
     assert.match(JSON.stringify(ended), /Only an administrator can pull/);
   });
 
-  it('gives no more than the caller may grant', async () => {
+  it('grants no permissions beyond those that the caller may grant', async () => {
     const login = await trust('carol', ['web']);
     const apiVersion = clusterRoles.apiVersion;
     const metadata = { name: 'enroller' };
@@ -475,7 +475,7 @@ describe("LXD's API: access", function () {
     await closed;
   });
 
-  it('opens the socket to one group, and to nobody else', async () => {
+  it('gives only one Unix group access to the socket', async () => {
     const dataDir = member.cluster.dataDir('n1');
     await chmod(member.cluster.root, 0o711);
     const runAs = (gid: number, script: string, file: string): Promise<CommandResult> =>
@@ -490,7 +490,10 @@ describe("LXD's API: access", function () {
   it('links an old socket path, unless a server still listens there', async () => {
     const old = path.join(member.cluster.root, 'old');
     const to = path.join(member.directory, 'unix.socket');
-    await assert.rejects(takeOverLxdSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }), /is in use/);
+    await assert.rejects(
+      takeOverLxdSocket(path.join(member.cluster.dataDir('n2'), 'lxd'), { to }),
+      /is in use/,
+    );
     await mkdir(old);
     await takeOverLxdSocket(old, { to });
     assert.equal((await createLxdClient(path.join(old, 'unix.socket')).send('GET', '/1.0')).code, 200);

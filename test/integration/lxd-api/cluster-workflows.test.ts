@@ -74,7 +74,7 @@ describe('lxd-api: a cluster with the real lxc', function () {
     assert.deepEqual(await read(), spec);
   });
 
-  it('takes back a pool that a member cannot create, and keeps its keys for the next attempt', async () => {
+  it('rolls back a pool that a member cannot create, and keeps its config keys for the next attempt', async () => {
     await run('lxc storage create thin lvm --target n1 && lxc storage create thin lvm --target n2');
     await fails('lxc storage create thin lvm user.a=b', /no driver lvm/);
     assert.equal(await member().api.get(storagePools, { name: 'thin' }, signal), undefined);
@@ -110,7 +110,7 @@ describe('lxd-api: a cluster with the real lxc', function () {
     await run(`lxc network set six ipv6.dhcp.stateful=true && ${add}`);
   });
 
-  it("stores the cluster's certificate, unless the key is another one's", async () => {
+  it("stores the cluster's certificate, unless the private key does not match it", async () => {
     const pki = await createTestPki();
     const { certPem, keyPem } = await pki.issueMember('api', 'api.example.com');
     const at = (name: string): string => path.join(member().cluster.root, name);

@@ -63,7 +63,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.equal((await show('s4')).status, 'Running');
   });
 
-  it('lets "muster restore" keep the settings unless it is asked for them', async () => {
+  it('keeps the current settings in "muster restore" unless the snapshot\'s settings are requested', async () => {
     await run('lxc config set s3 environment.RELEASE=newer');
     for (const [flags, release] of [
       [[], 'newer'],
@@ -141,7 +141,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.equal((await member().api.get(clusters, { name: 'cluster' }, signal))?.spec?.lxdAPI?.https, true);
   });
 
-  it("grants what an administrator's request adds, only where the Cluster reports it", async () => {
+  it("grants the host access that an administrator's request adds, only in projects listed in grantIn", async () => {
     await fails('lxc config set m2 security.nesting=true', /muster cluster grant/);
     assert.equal((await show('m2')).config['security.nesting'], undefined);
     await patchCluster({ lxdAPI: { grantIn: ['default'] } });
@@ -160,7 +160,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.deepEqual(await listGrants(), []);
   });
 
-  it('takes back the grant of a request that fails, and keeps the earlier ones', async () => {
+  it('revokes the host access grant of a failed request, and keeps earlier grants', async () => {
     await run('lxc init box g3 -c security.nesting=true');
     await fails('lxc config set g3 security.privileged=true limits.cpu.priority=99', /cpuPriority/);
     await fails('lxc copy g3 g4 -c limits.cpu.priority=99', /cpuPriority/);
@@ -198,7 +198,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     }
   });
 
-  it('changes nothing in a restore whose settings cannot be had', async () => {
+  it('changes nothing in a restore whose settings need a missing profile or grant', async () => {
     await run(
       'lxc profile create was && lxc init box k1 -p default -p was -c user.k=old -c security.nesting=true',
     );
@@ -245,7 +245,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await fails('lxc import -q asks.tar.gz', /muster cluster grant/);
   });
 
-  it('grants a change of a profile to the instances of the projects that share it', async () => {
+  it('grants the host access added to a profile to the instances of the projects that share the profile', async () => {
     await patchCluster({ lxdAPI: { grantIn: ['*'] } });
     await run(
       'lxc profile create deep && lxc project create near -c features.profiles=false -c features.images=false',
@@ -257,7 +257,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.deepEqual((await listGrants()).at(-1), { instances: ['near/n1'], nesting: true });
   });
 
-  it('keeps a shared profile a copy, and grants nothing for a profile that hides its original', async () => {
+  it("protects a shared profile's copy-of annotation, and grants nothing for a profile that shadows it", async () => {
     const { api } = member();
     const unmarked = { metadata: { annotations: { 'muster.dev/copy-of': null } } };
     await assert.rejects(

@@ -89,7 +89,7 @@ describe("lxd-api: instances through LXD's API", function () {
     });
   });
 
-  it("lets kubectl change an instance of lxc's, and neither undoes the other", async () => {
+  it("lets kubectl change an instance created by lxc, and neither client undoes the other's changes", async () => {
     await create('of-lxc', { config: { 'limits.cpu': '1' } });
     const ofKubectl = {
       healing: 'never',
@@ -110,7 +110,7 @@ describe("lxd-api: instances through LXD's API", function () {
     );
   });
 
-  it("changes nothing when an instance of kubectl's is read and written back", async () => {
+  it('changes nothing when an instance created by kubectl is read and written back', async () => {
     const tmp = { type: 'disk', disk: { source: 'tmpfs:', path: '/t', size: '1Mi', mode: '1777' } } as const;
     const spec = {
       image: 'box',
@@ -135,7 +135,7 @@ describe("lxd-api: instances through LXD's API", function () {
     });
   });
 
-  it('has an ETag that a change of settings moves, and a change of state does not', async () => {
+  it('changes the ETag when the settings change, but not when the state changes', async () => {
     await create('tagged');
     const {
       headers: { etag = '' },
@@ -167,7 +167,7 @@ describe("lxd-api: instances through LXD's API", function () {
     socket.close();
   });
 
-  it('refuses by name what it does not support, and leaves nothing behind', async () => {
+  it('refuses and names unsupported features, and leaves no partial objects', async () => {
     const refused = [
       [{ name: 'a_b' }, /^400 Invalid instance name "a_b"/],
       [{ config: { 'nvidia.runtime': 'true' } }, /^400 .*"nvidia\.runtime"/],
@@ -192,7 +192,7 @@ describe("lxd-api: instances through LXD's API", function () {
     );
   });
 
-  it('takes back a change that the cluster cannot resolve', async () => {
+  it('rolls back a change that the cluster cannot resolve', async () => {
     await create('undone');
     const devices = { etc: { type: 'disk', source: '/etc', path: '/mnt' } };
     await assert.rejects(member.call('PATCH', '/1.0/instances/undone', { devices }), /muster cluster grant/);

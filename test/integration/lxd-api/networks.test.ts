@@ -45,7 +45,7 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
     await assert.rejects(member().api.create(networkACLs, backwards, signal), /rising range/);
   });
 
-  it("sets an ACL of the default project on a network, and keeps it from that project's tenants", async () => {
+  it("sets an ACL of the default project on a network, and protects it from that project's tenants", async () => {
     await member().api.create(networkACLs, buildAcl('muster-system/base', {}), signal);
     await member().api.create(networkACLs, buildAcl('default/open', {}), signal);
     await run('lxc network create lan ipv4.address=10.9.0.1/24 security.acls=base');
@@ -187,7 +187,7 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
       await fails(`lxc network forward create late ${address}`, /unicast/);
   });
 
-  it('takes back a device that its member cannot attach', async () => {
+  it('rolls back a device that its member cannot attach', async () => {
     await fails('lxc config device add r1 eth1 nic network=other vlan=7', /does not support VLANs/);
     await run('lxc config device add r1 eth1 nic network=other vlan=1');
   });

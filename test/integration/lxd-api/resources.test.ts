@@ -55,7 +55,7 @@ describe("LXD's API: resources", function () {
     assert.deepEqual(await member.call('GET', '/1.0/images'), []);
   });
 
-  it('reads a split upload wherever its chunks end', async () => {
+  it('reads a split image upload with any chunk boundaries', async () => {
     const part = (name: string): string => `--B\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`;
     const body = Buffer.from(`${part('metadata')}meta\r\n${part('rootfs.img')}ro\r\n--ot\r\n--B--\r\n`);
     const headers = { 'content-type': 'multipart/form-data; boundary=B' };

@@ -29,7 +29,7 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     socket.destroy();
   });
 
-  it('publishes with the public mark and without compression', async () => {
+  it('publishes an image as public and without compression', async () => {
     await run('lxc init box source && lxc publish source --alias open --public --compression none');
     assert.match(await run('lxc image info open'), /Public: yes/);
     assert.match(await run('lxc image info box'), /Public: no/);
@@ -191,7 +191,7 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     assert.equal(await run('lxc project get late restricted.devices.nic'), 'managed');
   });
 
-  it("imports into the pool that is named, and into the profile's if its own is gone", async () => {
+  it("imports into the specified pool, or into the profile's pool if the original pool is gone", async () => {
     const poolOf = (name: string) => run(`lxc config show ${name} --expanded | grep pool:`);
     await run('lxc storage create gone dir && lxc storage create next dir && lxc init box i1 -s gone');
     await run('lxc export -q i1 i1.tar.gz && lxc delete i1 && lxc storage delete gone');

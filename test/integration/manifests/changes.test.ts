@@ -11,7 +11,7 @@ import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 
 const { signal } = new AbortController();
 
-describe('manifests: the work of a pass follows the change', function () {
+describe('manifests: a sync pass processes only what has changed', function () {
   this.timeout(30_000);
   let server: Awaited<ReturnType<typeof startTestApiServer>>;
   let api: ClusterApiConnection;

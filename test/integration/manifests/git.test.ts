@@ -186,7 +186,7 @@ describe('daemon: a Git repository', function () {
     );
   });
 
-  it('holds a commit after which a workload that must survive would not', async () => {
+  it("holds a commit that would violate an instance's mustSurvive requirement", async () => {
     await add({ 'a.yaml': buildConfigMap('a') }, { hold: 'DataLoss' });
     const db = build('Instance', 'db', { image: 'busybox', profiles: [], mustSurvive: {} });
     assert.match(await push({ 'a.yaml': buildConfigMap('a', '2'), 'db.yaml': db }), /^CommitHeld/);
@@ -194,7 +194,7 @@ describe('daemon: a Git repository', function () {
     assert.notEqual(await valueOf('a'), '2');
   });
 
-  it('applies, follows and prunes, and tells who changed what', async () => {
+  it('applies, updates and prunes objects, and reports who changed what', async () => {
     const secret = (stringData: object) => ({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -285,7 +285,7 @@ describe('daemon: a Git repository', function () {
     assert.equal(await valueOf('a'), undefined);
   });
 
-  it('takes a commit whose objects need one another', async () => {
+  it('applies a commit whose objects depend on each other', async () => {
     await api.create(
       clusterRoleBindings,
       bind('ClusterRoleBinding', 'cluster-admin', { kind: 'ServiceAccount', ...at('git') }) as never,
@@ -335,7 +335,7 @@ describe('daemon: a Git repository', function () {
     assert.match(said, /^Applied/);
   });
 
-  it('prunes neither data nor a whole directory unless it is told to', async () => {
+  it('prunes neither data nor an entire directory unless configured to', async () => {
     const keep = {
       ...buildConfigMap('keep'),
       metadata: { name: 'keep', annotations: { 'muster.dev/prune': 'never' } },
@@ -363,7 +363,7 @@ describe('daemon: a Git repository', function () {
     assert.equal(await valueOf('keep'), '1');
   });
 
-  it('puts back what is changed, unlabelled or deleted, also while the server hangs', async () => {
+  it('restores objects that are changed, unlabelled or deleted, also while the Git server hangs', async () => {
     await add({
       'a.yaml': buildConfigMap('a'),
       'b.yaml': buildConfigMap('b'),
@@ -388,7 +388,7 @@ describe('daemon: a Git repository', function () {
     );
   });
 
-  it('only reports drift where it is told so, until a commit changes the directory', async () => {
+  it('reports drift without correcting it if so configured, until a commit changes the directory', async () => {
     await add({ 'a.yaml': buildConfigMap('a'), 'b.yaml': buildConfigMap('b') }, { drift: 'Report' });
     await editByHand('a');
     await api.delete(configMaps, at('b'), {}, signal);
@@ -407,7 +407,7 @@ describe('daemon: a Git repository', function () {
     await waitForEvent(/changed \.data\.value, overruling kubectl-edit/);
   });
 
-  it('leaves an object to the first repository until that one releases it', async () => {
+  it('leaves an object that two repositories define to the first repository, until that releases it', async () => {
     await add(
       { 'x/a.yaml': buildConfigMap('a'), 'x/b.yaml': buildConfigMap('b') },
       { path: 'x', prune: 'Nothing' },
@@ -476,7 +476,7 @@ describe('daemon: a Git repository', function () {
     }
   });
 
-  it('fetches at a webhook that is signed, and at no other', async () => {
+  it('fetches the repository only for a correctly signed webhook', async () => {
     await api.create(
       secrets,
       { apiVersion: 'v1', kind: 'Secret', metadata: at('hook'), stringData: { token: 'sesame' } },
@@ -521,7 +521,7 @@ describe('daemon: a Git repository', function () {
     }
   });
 
-  describe('a write that would erase data', () => {
+  describe('a Git sync write that would erase data', () => {
     const volume = build('StorageVolume', 'data', { pool: 'local' });
     const set = (replicas: number) =>
       build('InstanceSet', 'web', { replicas, template: { spec: { image: 'a' } } });
@@ -563,7 +563,7 @@ describe('daemon: a Git repository', function () {
       assert.deepEqual([await uidOfReplica(), await valueOf('a')], [uid, '1']);
     });
 
-    it('waits while the server is down, or the newest commit is refused, and holds up no other', async () => {
+    it('waits while the Git server is down or the newest commit is refused, and blocks no other write', async () => {
       const uid = await scaleWhileSuspended();
       server.intercept = fail;
       assert.match(await change({ suspend: false }), /^FetchFailed/);
@@ -583,7 +583,7 @@ describe('daemon: a Git repository', function () {
       assert.deepEqual([await readReplicas(), (await readDrifted())?.status], [1, 'False']);
     });
 
-    it('waits for a fetch that begins after the change by hand', async () => {
+    it('waits for a Git fetch that starts after the object was changed manually', async () => {
       await add({ 's.yaml': set(1) }, { intervalSeconds: 3_600 });
       const { id } = (await read()).status?.applied ?? assert.fail();
       await repository.commit({ 's.yaml': set(2) });
@@ -600,7 +600,7 @@ describe('daemon: a Git repository', function () {
       );
     });
 
-    it('waits under hold until a commit with it is approved', async () => {
+    it('waits under a hold policy until a commit that contains the write is approved', async () => {
       const uid = await scaleWhileSuspended({ hold: 'DataLoss' });
       assert.match(await change({ suspend: false }), /^Applied/);
       await waitForWithheld(/spec.hold is set; commit the change, or undo it by hand$/);
@@ -627,7 +627,7 @@ describe('daemon: a Git repository', function () {
       assert.deepEqual([metadata.uid, metadata.deletionTimestamp], [uid, undefined]);
     });
 
-    it('is not sent by a new leader, which reverts nothing before the fetch of a resume has ended', async function () {
+    it('is not sent by a new leader, which reverts no drift until the Git fetch after a resume has finished', async function () {
       this.timeout(120_000);
       const uid = await scaleWhileSuspended();
       await repository.commit({ 'x/s.yaml': set(2), 'x/a.yaml': buildConfigMap('a', 'mine') });

@@ -86,7 +86,7 @@ describe('daemon: a directory of manifests', function () {
     await waitForCondition(undefined);
   });
 
-  it('follows a change, and leaves foreign fields alone', async () => {
+  it('applies a changed file, and keeps the fields of other field managers', async () => {
     const foreign = { data: { mine: 'x' } };
     await clusterApi.mergePatch(configMaps, { name: 'one', namespace: 'default' }, foreign, {}, signal);
     await write('a.yaml', `${configMap('one', '2')}---\n${configMap('two', '1')}`);
@@ -127,7 +127,7 @@ describe('daemon: a directory of manifests', function () {
     assert.equal(await valueOf('five'), '1');
   });
 
-  it('deletes everything of a file that is gone', async () => {
+  it('deletes all objects of a deleted file', async () => {
     await rm(path.join(directory, 'c.yaml'));
     await waitForValue('four', undefined);
   });

@@ -76,7 +76,10 @@ describe('daemon: logins and the audit log', function () {
       );
       assert.equal((await buildAuditLogOptions({ root })).policy?.rules.length, 1);
       await writeFile(file, 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: All }]\n');
-      await assert.rejects(buildAuditLogOptions({ root }), /cannot use the audit policy .*audit-policy\.yaml/);
+      await assert.rejects(
+        buildAuditLogOptions({ root }),
+        /cannot use the audit policy .*audit-policy\.yaml/,
+      );
     } finally {
       await rm(root, { recursive: true, force: true });
     }

@@ -80,7 +80,7 @@ describe('daemon: addresses for clients', function () {
     assert.equal(outcome, 'refused');
   });
 
-  it('gives clients that address in the kubeconfig', async () => {
+  it('puts the client address into the kubeconfig', async () => {
     await waitUntilFound('the kubeconfig is current', async () => {
       const text = await readFile(kubeconfig, 'utf8');
       return text.includes(`https://${clientAddress}`) && text.includes('name: muster-n1') ? text : undefined;

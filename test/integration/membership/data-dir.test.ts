@@ -7,7 +7,7 @@ import { clearDataDir, findForeignEntry } from '../../../src/daemon/data-dir-ent
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { createAgentDirectories } from '../../../src/hostagent/host-agent-paths.ts';
 
-describe('membership/files/data-dir: what the host agent made', () => {
+describe('membership/files/data-dir: data that the host agent has created', () => {
   const held: { root?: string } = {};
   const root = (): string => held.root ?? '';
 

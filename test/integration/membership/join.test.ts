@@ -131,7 +131,7 @@ describe('daemon: init, token, join', function () {
     assert.match(used.stderr, /another host has used it/);
   });
 
-  it('refuses a cluster that is not the one of the token', async () => {
+  it("refuses to join a cluster other than the token's issuer", async () => {
     const token = decodeJoinToken(await cluster.token('n1', 'n5'));
     const { code, stderr } = await cluster.join(
       'n5',
@@ -197,7 +197,7 @@ describe('daemon: init, token, join', function () {
     );
   });
 
-  it('refuses an address in use, and the token stays good', async () => {
+  it('refuses an address in use, and keeps the token valid', async () => {
     const token = await cluster.token('n1', 'n7');
     const { address } = await cluster.config('n1');
     const { code, stderr } = await cluster.join('n7', token, address);
@@ -281,7 +281,7 @@ describe('daemon: init, token, join', function () {
     assert.equal((await cluster.api('n1').get(members, { name: 'n12' }, signal))?.spec.address, address);
   });
 
-  it('refuses an expired token, for good', async () => {
+  it('refuses an expired token permanently', async () => {
     const clusterApi = cluster.api('n1');
     const expire = (joinTokenExpiry: string) =>
       clusterApi.mergePatch(clusters, { name: 'cluster' }, { spec: { joinTokenExpiry } }, {}, signal);
@@ -298,7 +298,7 @@ describe('daemon: init, token, join', function () {
     await assert.rejects(askWith(token), /it expired at .* create a new one with "muster cluster add n8"/);
   });
 
-  it('resumes after the leader has stopped', async () => {
+  it('resumes a join after the leader has stopped', async () => {
     await cluster.stop('n1');
     const clusterApi = cluster.api('n2');
     await waitUntilFound('the others accept writes', () =>

@@ -147,7 +147,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
-  it('makes no new key and no token when its key is lost, and works again when that is back', async () => {
+  it("creates no new key or token when a link's key is lost, and works again once the key is restored", async () => {
     const api = hosts.api('a');
     const place = linkRecordSecretName('b');
     const { metadata, ...lost } = (await api.get(secrets, place, signal)) ?? assert.fail('it has no key');
@@ -281,13 +281,13 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
-  it('is open to a host agent, which cannot read the key', async () => {
+  it('lets a host agent use a link, but not read its key', async () => {
     const agent = { ...admin('b'), ...(await readIdentity(describeDataDir(hosts.dataDir('b')))).member };
     assert.match(JSON.stringify(await whoAmI(linkEndpoint(agent, 'a'))), /system:link:b/);
     await assert.rejects(open(agent).get(secrets, linkRecordSecretName('a'), signal), /forbidden/);
   });
 
-  it('goes one way only where it is unidirectional', async () => {
+  it('allows requests in only one direction over a unidirectional link', async () => {
     const addresses = [(await hosts.config('a')).address.replace('127.0.0.1', 'localhost')];
     await linkClusters(
       end('a', 'in', { type: 'inbound', groups: ['site-b'] }),
@@ -321,7 +321,7 @@ describe('daemon: links between two clusters of one member', function () {
     );
   });
 
-  it('passes bodies both ways at once, and trailers', async () => {
+  it('streams request and response bodies concurrently, and passes on trailers', async () => {
     using hostile = await startHostileCluster();
     await takeLinkToken(end('b', 'echo'), hostile.token);
     await waitForLink(end('b', 'echo'), 'Active');

@@ -81,7 +81,7 @@ describe('daemon: moving a member to another address', function () {
     });
   }
 
-  it('serves at the new address, tells the others, and closes the old one', async () => {
+  it('serves at the new address, notifies the other members, and closes the old address', async () => {
     const before = (await cluster.config('n2')).address;
     const after = `127.0.0.12:${await findFreePort()}`;
     await moveTo('n2', after);
@@ -102,7 +102,7 @@ describe('daemon: moving a member to another address', function () {
     assert.equal(await listAt((await cluster.config('n2')).address), 2);
   });
 
-  it('stays where it is when it cannot listen there, and says why', async () => {
+  it('keeps the old address if it cannot listen on the new address, and reports why', async () => {
     const { address } = await cluster.config('n2');
     await moveTo('n2', '192.0.2.99:8443');
     const message = await refusal('n2', /192\.0\.2\.99:8443: no interface of this host has this address/);
@@ -145,7 +145,7 @@ describe('daemon: moving a member to another address', function () {
     await moveTo('n2', own);
   });
 
-  it('moves the member that leads as well', async () => {
+  it('changes the address of the leader too', async () => {
     const before = (await cluster.config('n1')).address;
     const after = `127.0.0.14:${await findFreePort()}`;
     await moveTo('n1', after);

@@ -130,7 +130,7 @@ describe('membership/renaming: the objects that name a member', function () {
     assert.deepEqual((await clusterApi.get(instances, place(1), signal))?.metadata.labels, labels);
   });
 
-  it('take over what an earlier member of the new name has left', async () => {
+  it('overwrite objects left by an earlier member that had the new name', async () => {
     const metadata = { name: 'manifests-south-0a1b', namespace: 'muster-system' };
     const left = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'inventory.json': '{"old":[]}' } };
     await clusterApi.create(configMaps, left, signal);
@@ -140,7 +140,7 @@ describe('membership/renaming: the objects that name a member', function () {
     assert.equal((await clusterApi.get(configMaps, metadata, signal))?.data?.['inventory.json'], '{}');
   });
 
-  it('keep the former name where they can never be changed, and do not hold up the others', async () => {
+  it('keep the former name if they are immutable, and do not block the update of other objects', async () => {
     const former = await takeName('north');
     const stubborn: RenamingDeps['clusterApi'] = {
       list: (...asked) => clusterApi.list(...asked),

@@ -31,7 +31,7 @@ import { waitUntilFound } from '../../support/wait-until.ts';
 const { signal } = new AbortController();
 const names = ['n1', 'n2', 'n3'];
 
-describe("daemon: exchanging the cluster's CA", function () {
+describe("daemon: rotating the cluster's CA", function () {
   this.timeout(120_000);
   this.bail(true); // each goes on where the one before it ended
   let cluster: DaemonCluster;

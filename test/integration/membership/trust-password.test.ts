@@ -64,13 +64,13 @@ describe('daemon: trust password', function () {
     return runMusterd(['join', ...flags, ...trust, ...confirmed], input);
   }
 
-  it('takes no password while none is set', async () => {
+  it('accepts no password while no trust password is set', async () => {
     const { code, stderr } = await join('n2', password);
     assert.equal(code, 1);
     assert.match(stderr, /the cluster refused: the cluster rejected this password/);
   });
 
-  it('takes it from standard input only, refuses a short one, and keeps a hash', async () => {
+  it('reads the password only from standard input, refuses a short password, and stores a hash', async () => {
     const given = await muster(['cluster', 'set', 'core.trust_password', password]);
     assert.deepEqual([given.code, given.stderr.includes(password)], [2, false]);
     const short = await muster(['cluster', 'set', 'core.trust_password'], 'short\n');
@@ -94,7 +94,7 @@ describe('daemon: trust password', function () {
     assert.match(none.stderr, /stdin is not a terminal: pass --fingerprint/);
   });
 
-  it('shows "muster init" the fingerprint, and the token that the password is good for', async () => {
+  it('gives "muster init" the cluster\'s fingerprint, and a join token in exchange for the password', async () => {
     const { address: addressOfMember } = await cluster.config('n1');
     const shown = await fetchFingerprint(addressOfMember, systemClock);
     assert.equal(shown, fingerprint.replaceAll(':', '').toLowerCase());

@@ -245,7 +245,7 @@ describe('plan: outages and obstacles', function () {
     assert.deepEqual(await remove('Instance', 'web'), [`${web}: Delete Erase`, `${www}: Stop`]);
   });
 
-  it('names the Secret as the cause of its absence, though a ConfigMap changes too', async () => {
+  it("attributes a missing-Secret error to the Secret's deletion, not to a ConfigMap change in the same plan", async () => {
     const found = await requestPlan(admin, {
       changes: [
         { action: 'Patch', object: buildCore('ConfigMap', 'settings', { data: { B: 'c' } }) },
@@ -258,7 +258,7 @@ describe('plan: outages and obstacles', function () {
     );
   });
 
-  it('has muster device set say to restart', async () => {
+  it('makes "muster device set" warn that the NIC is disconnected until the instance restarts', async () => {
     const words = ['device', 'set', 'solo', 'eth0', 'ipv4.address=10.72.0.60'];
     const { stderr } = await tryMuster({ kubectlEnv: { ...process.env, KUBECONFIG: kubeconfig } }, words);
     assert.match(
@@ -267,7 +267,7 @@ describe('plan: outages and obstacles', function () {
     );
   });
 
-  it('does not plan a move that has failed as fine', async () => {
+  it('does not predict success for an instance move that has already failed', async () => {
     const pinned = buildObject('Instance', 'off', { placement: { member: 'n2' } });
     const { metadata } = await members.until(instances, 'off', () => true);
     const lastMove = {
@@ -288,7 +288,7 @@ describe('plan: outages and obstacles', function () {
     }
   });
 
-  it('warns of a successor that the quota refuses, and of the erasure that a larger quota releases', async () => {
+  it('warns if the quota refuses a replacement replica, and if raising the quota unblocks a disk erasure', async () => {
     const metadata = { namespace: 'default' };
     const quota = (hard: string) =>
       buildCore('ResourceQuota', 'most', { spec: { hard: { 'limits.cpu': hard } } });

@@ -69,7 +69,7 @@ describe('plan: on three members', function () {
     await members.daemons[Symbol.asyncDispose]();
   });
 
-  it('finds nothing to do for what was applied, and stores nothing', async () => {
+  it('plans no change for manifests that are already applied, and stores nothing', async () => {
     const unchanged = await plan(
       buildInstance('web', { ...web, description: 'first' }, labels),
       buildSet('pool', '64Mi'),
@@ -90,7 +90,7 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it('follows a profile to its instances, and separates live changes from those that need a restart', async () => {
+  it('lists the instances that a profile change affects, and separates live changes from restarts', async () => {
     const live = await plan(buildObject('Profile', 'app', { resources: { memory: '96Mi' } }));
     assert.deepEqual(listEffects(live), ['Instance web: Change', 'Profile app: Change']);
     assert.match(messagesOf(live), /"spec.resources.memory","cause":"Profile default\/app"/);
@@ -105,7 +105,7 @@ describe('plan: on three members', function () {
     assert.deepEqual(listEffects(found), ['Instance web: Change Blocked', 'Profile app: Change']);
   });
 
-  it('follows a network to the instances on it', async () => {
+  it('lists the instances that a network change affects', async () => {
     const [network = ''] = (
       await succeed(kubectl, ['get', 'networks', '-o', 'jsonpath={.items[*].metadata.name}'])
     ).split(' ');
@@ -137,7 +137,7 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it('names the erasures of a paused set’s new template', async () => {
+  it('lists the disks that the new template of a paused InstanceSet would erase', async () => {
     assert.equal((await plan(buildSet('pool', '64Mi', { paused: true }))).level, 'changes');
     const found = await plan(buildSet('pool', '80Mi', { paused: true }));
     assert.deepEqual([found.counts.Erase, /when the set is resumed/.test(messagesOf(found))], [2, true]);
@@ -170,7 +170,7 @@ describe('plan: on three members', function () {
     assert(listEffects(evacuated).includes('Instance scratch: Restart Move'), listEffects(evacuated).join());
   });
 
-  it('finds the erasures that no field names', async () => {
+  it('reports indirect disk erasures, caused by an image update or by stopping an instance', async () => {
     const image = buildObject('Image', 'busybox', { source: { file: 'newer.tar.xz' } });
     const stop = buildObject('Instance', 'scratch', { running: false });
     const changes = [image, stop].map((object) => ({ action: 'Patch', object }) as const);
@@ -181,7 +181,7 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it('sees that the end of a protection releases a rebuild that was waiting', async () => {
+  it("predicts that removing an instance's protection unblocks a pending rebuild", async () => {
     const patch = (spec: object) =>
       requestPlan(admin, { changes: [{ action: 'Patch', object: buildObject('Instance', 'db', spec) }] });
     const waiting = { rebuild: 'now', security: { protectedFromDeletion: true } };
@@ -191,7 +191,7 @@ describe('plan: on three members', function () {
     await members.patch(instances, 'db', { spec: { rebuild: null, security: null } });
   });
 
-  it('places new instances on what the same files create, and counts those before them', async () => {
+  it('places new instances using objects from the same manifests, and counts earlier planned placements', async () => {
     const devices = { root: { type: 'disk', disk: { path: '/', pool: 'fast' } } };
     const placement = { placementGroup: 'apart' };
     const found = await plan(
@@ -265,7 +265,7 @@ describe('plan: on three members', function () {
     assert.equal((await admin.send('GET', '/apis/example.com/v1/toys')).code, 404);
   });
 
-  it('follows a deletion to what it takes along', async () => {
+  it('lists the objects that a deletion cascades to', async () => {
     const changes = [{ action: 'Delete', object: buildSet('pool', '') }] as const;
     assert.deepEqual(listEffects(await requestPlan(admin, { changes })), [
       'Instance pool-0: Delete Erase',
@@ -274,7 +274,7 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it('sees that an owner which does not exist gets an instance deleted', async () => {
+  it('predicts that an instance whose owner does not exist is garbage-collected', async () => {
     const ownerReferences = [
       { apiVersion: 'v1', kind: 'ConfigMap', name: 'gone', uid: 'of-another-cluster' },
     ];
@@ -283,7 +283,7 @@ describe('plan: on three members', function () {
     assert.match(await dryRun(owned), /^Warning: Instance web: the root disk and its snapshots are erased/);
   });
 
-  it('refuses more replicas than it can hold', async () => {
+  it('refuses to plan more than 10,000 replicas in total', async () => {
     const sets = Array.from({ length: 11 }, (_, index) => buildSet(`s${index}`, '64Mi', { replicas: 1_000 }));
     const { text } = await admin.send('POST', planPath, {
       spec: { files: [{ file: 'f', text: format(sets) }] },
@@ -320,7 +320,7 @@ describe('plan: on three members', function () {
     }
   });
 
-  it('follows a Secret to its instances, and never shows its value', async () => {
+  it("lists the instances that a Secret change affects, and never shows the Secret's value", async () => {
     const secret = (value: string) => ({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -354,7 +354,7 @@ describe('plan: on three members', function () {
     assert.match((await send({ files: [{ file: 'a.yaml', text: 'a: [' }] })).text, /"a.yaml:1.*BadRequest/);
   });
 
-  describe('Warnings', () => {
+  describe('API Warning headers about disruptive changes', () => {
     it('reach kubectl for a dry run and for diff', async () => {
       const erased = /^Warning: Instance pool-0, pool-1: the root disk and its snapshots are erased/m;
       assert.match(await dryRun(buildSet('pool', '80Mi')), erased);
@@ -401,7 +401,7 @@ describe('plan: on three members', function () {
       assert.doesNotMatch(await dryRun(buildSet('pool', 'much')), /Warning/);
     });
 
-    it('come with a real write too', async () => {
+    it('are also returned for a write that is not a dry run', async () => {
       await members.create(storageVolumes, 'data', { pool: 'local' });
       assert.match(
         (await kubectl.run(['delete', 'storagevolume', 'data'])).stderr,
@@ -452,7 +452,7 @@ describe('plan: on three members', function () {
       );
     });
 
-    it('is followed by the Warnings of muster rollout', async () => {
+    it('prints a root disk Warning for "muster rollout resume" too', async () => {
       await succeed(kubectl, ['apply', '-f', '-'], format([buildSet('pool', '80Mi', { paused: true })]));
       assert.match(
         (await muster('rollout resume pool')).stderr,

@@ -40,7 +40,7 @@ function isSettled(instance: Instance): boolean {
   );
 }
 
-describe(`plan: against what the cluster then does, with seed ${seed}`, function () {
+describe(`plan: predictions compared with the cluster's actual behaviour, with seed ${seed}`, function () {
   this.timeout(rounds * 10_000 + 120_000);
   let members: SimMembers;
   let admin: TestClient;

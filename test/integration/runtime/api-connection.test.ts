@@ -31,7 +31,7 @@ describe('runtime/api-connection', () => {
   const createMute = () => createServer((socket) => socket.resume());
 
   for (const [by, trust] of Object.entries({ authority: {}, key: { isServer: () => true } })) {
-    it(`aborts a handshake with its request, where the server is verified by its ${by}`, async () => {
+    it(`aborts the TLS handshake when the request is aborted, if the server is verified by its ${by}`, async () => {
       const { connection, closed } = await connectTo(createMute(), trust);
       await assert.rejects(connection.send(asked, AbortSignal.timeout(200)), { name: 'TimeoutError' });
       await closed;
@@ -46,7 +46,7 @@ describe('runtime/api-connection', () => {
 
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     for (const isExpected of [true, false]) {
-      it(`tells ${isExpected ? 'all to its server' : 'nothing to an impostor'}, by ${maxVersion}`, async () => {
+      it(`sends ${isExpected ? 'all to its server' : 'nothing to an impostor'} after the handshake, over ${maxVersion}`, async () => {
         const { certPem: cert, keyPem: key } = await (await createTestPki()).issueMember('n2');
         let heard = '';
         const server = createTlsServer({ cert, key, maxVersion }, (socket) => {

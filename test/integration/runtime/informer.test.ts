@@ -122,7 +122,7 @@ describe('runtime informer over HTTPS', () => {
     }
   });
 
-  it("does not count an event into a user's Event of the same name", async () => {
+  it('does not aggregate an Event into a user-created Event of the same name', async () => {
     const recorder = createEventRecorder({ clusterApi, component: 'muster-test', host: 'a', ...tools });
     const running = recorder.run(stop.signal);
     const about = await create('a');

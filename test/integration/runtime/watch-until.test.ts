@@ -67,7 +67,7 @@ describe('runtime/watch-until', () => {
     await server.close();
   });
 
-  it('evaluates on ticks and changes with one read and one watch', async () => {
+  it('re-evaluates the condition on timer ticks and object changes, using one GET and one watch', async () => {
     assert.equal(await waitUntilDone(buildWaiter()), 'done');
     assert.deepEqual(requests, ['get', 'watch']);
   });
@@ -77,7 +77,7 @@ describe('runtime/watch-until', () => {
     assert.deepEqual(requests, ['get']);
   });
 
-  it('reads instead for a user who may not watch, and asks only once', async () => {
+  it('falls back to polling if the user may not watch, and attempts the watch only once', async () => {
     const waiter = buildWaiter((verb) => (verb === 'watch' ? apiError('Forbidden', 'no') : undefined));
     assert.equal(await waitUntilDone(waiter), 'done');
     assert.deepEqual(requests, ['get', 'watch', 'get', 'get', 'get']);
@@ -108,7 +108,7 @@ describe('runtime/watch-until', () => {
     await assert.rejects(waitUntilDone(waiter), /revoked/);
   });
 
-  it('sees an object that is deleted between the read and the watch, and its successor', async () => {
+  it('detects that an object was deleted between the GET and the watch, and that it was recreated', async () => {
     const uids: (string | undefined)[] = [];
     await watchUntil(buildWaiter(), configMaps, place, async (seen) => {
       if (uids.length > 0 && uids.at(-1) === seen?.metadata.uid) return undefined;
@@ -139,7 +139,7 @@ describe('runtime/watch-until', () => {
     await assert.rejects(waiting, /interrupted/);
   });
 
-  it('gives up with the last state once that has lasted too long', async () => {
+  it('times out if the state stays unchanged for too long, and reports the last state', async () => {
     await setState('copying');
     const waiter = { ...buildWaiter(), clock: systemClock };
     const waiting = waitFor(waiter, configMaps, job, (seen) => seen.data?.['state'] ?? 'new', 500);

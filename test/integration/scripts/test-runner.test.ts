@@ -68,7 +68,7 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     assert.equal(await read('build/installed'), '');
   });
 
-  it('has muster doctor name the same privileges', async () => {
+  it('lists the missing privileges in "muster doctor" too', async () => {
     const { stdout } = await run(...unprivileged, ...musterProgram(), 'doctor');
     assert.match(stdout, /^FAIL +rights .*CAP_SYS_ADMIN, CAP_NET_ADMIN[^]*^FAIL +containers/m);
   });
@@ -83,7 +83,7 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     assert.match((await run(...runner, '--failed')).stdout, /nothing to repeat/);
   });
 
-  it('records the pass of a long run, and puts it last until its file changes', async () => {
+  it('records that a long test passed, and schedules it last until its file changes', async () => {
     const list = async () => (await run(...runner, '--suite=long', '--list')).stdout;
     for (const name of ['a', 'b']) await write(`test/slow/${name}.test.ts`, passing);
     assert.equal((await run(...runner, '--suite=long', '--minutes=1', '--lanes=1')).code, 0);

@@ -129,7 +129,7 @@ describe('subresources: hostile clients of sessions', function () {
     await waitUntil(() => assert.equal(sessions.size, 0));
   };
 
-  it('delays the output of a kubectl that would discard it, and of no later one', async () => {
+  it('delays session output for old kubectl versions that would discard it, but not for newer versions', async () => {
     const { promise, resolve } = Promise.withResolvers<undefined>();
     wakeUp = promise;
     const early = await open('websocket', 'kubectl/v1.30.0 (linux/amd64)');
@@ -191,7 +191,7 @@ describe('subresources: hostile clients of sessions', function () {
   }
 
   for (const protocol of ['websocket', 'SPDY/3.1'] as const) {
-    it(`survives whatever else comes by ${protocol}, and leaves no session behind`, async () => {
+    it(`survives arbitrary input over ${protocol}, and leaks no session`, async () => {
       const anything = fc.oneof(
         fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)),
         fc

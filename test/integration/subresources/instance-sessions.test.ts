@@ -77,7 +77,7 @@ describe('daemon: sessions in instances', function () {
     ['n1', 'on-n2'],
     ['n2', 'on-n1'],
   ] as const) {
-    it(`runs a program in ${name} when ${asked} is asked`, async () => {
+    it(`runs a program in ${name} when the request is sent to member ${asked}`, async () => {
       assert.deepEqual(await muster(asked, ['exec', name, '--', 'cat'], 'hello\n'), {
         stdout: 'hello\n',
         stderr: '',
@@ -93,7 +93,7 @@ describe('daemon: sessions in instances', function () {
 
   const loginAt = (member: string) => readKubeconfig(path.join(cluster.dataDir(member), 'admin.kubeconfig'));
 
-  it("keeps a browser's shell through any member, until its person signs out", async () => {
+  it("keeps a browser's shell available through any member, until the user signs out", async () => {
     const { server, caPem } = loginAt('n1');
     const browser = createTestClient(server, { caPem });
     const code = (await muster('n1', ['ui', '--link'])).stdout.trim().split('=')[1];
@@ -118,7 +118,7 @@ describe('daemon: sessions in instances', function () {
     await fourth.closed;
   });
 
-  it('reports what the instances of all members use, and what the loss of one would cost', async () => {
+  it("reports the resource usage of all members' instances, and the impact of losing a member", async () => {
     const request = { method: 'GET', path: `${musterPath}/usages` } as const;
     const used = await requestOnce<Record<'instances' | 'members', object>>(
       loginAt('n1'),
@@ -240,7 +240,7 @@ describe('daemon: sessions in instances', function () {
     assert(length < 10, `${length} new connections`);
   });
 
-  it('passes on no request that hides in the body of another', async () => {
+  it('does not forward a request smuggled in the body of another request', async () => {
     const { server, caPem, certPem, keyPem } = readKubeconfig(
       path.join(cluster.dataDir('n1'), 'admin.kubeconfig'),
     );

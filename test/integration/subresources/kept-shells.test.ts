@@ -18,7 +18,7 @@ import { waitUntil } from '../../support/wait-until.ts';
 
 const instances = `${musterPath}/namespaces/default/instances`;
 
-describe('subresources: shells that wait', function () {
+describe('subresources: a persistent shell session', function () {
   this.timeout(60_000);
   let bench: WebBench;
   let cookie = '';
@@ -115,7 +115,7 @@ describe('subresources: shells that wait', function () {
     await allEnd();
   });
 
-  it("gives nobody another's shell, and ends five minutes after it was left", async () => {
+  it('is not accessible to another user, and ends five minutes after its client disconnects', async () => {
     const own = await keep();
     await own.type('secret');
     const other = await keep(
@@ -149,7 +149,7 @@ describe('subresources: shells that wait', function () {
     await allEnd();
   });
 
-  it('refuses a bad id, a shell without a terminal, and one too many', async () => {
+  it('refuses an invalid ID, a shell without a terminal, and a shell beyond the session limit', async () => {
     for (const query of ['tty=true&keep=short', 'tty=true&keep=a/b/c/d/e/f', 'keep=abcdefgh'])
       await assert.rejects(open(query), /400/);
     for (let count = 0; count < maxShellsPerUser; count += 1)

@@ -12,7 +12,7 @@ describe('long: a backup captures a VM', function () {
   const vm = driveMachine(cluster, 'vm');
   const copy = driveMachine(cluster, 'copy');
 
-  it('with what its guest had only cached, and thaws its file systems', async () => {
+  it("includes writes that were only in the guest's cache, and thaws the guest's file systems", async () => {
     await muster('launch guest vm --vm -c limits.memory=256MiB');
     await vm.sh('echo 0 >/proc/sys/vm/dirty_writeback_centisecs');
     const before = ['sh', '-c', 'echo cached >/root/word'];

@@ -82,7 +82,7 @@ describe('long: backup drills', function () {
     await assertRemoved();
   });
 
-  it('fails the next one, whose probe needs a NIC, and reports that everywhere', async () => {
+  it('fails the drill of an instance whose probe needs a NIC, and reports the failure', async () => {
     await patch('backupschedule', 'nightly', { drill: { timeoutSeconds: 3 } });
     const { code, stdout } = await tryMuster(cluster(), ['backup', 'drill', 'nightly']);
     assert.equal(code, 1);
@@ -128,7 +128,7 @@ describe('long: backup drills', function () {
     await assertRemoved();
   });
 
-  it('passes a VM', async function () {
+  it('passes the restore drill of a VM', async function () {
     this.timeout(3 * bootMs);
     await muster('delete', '--force', 'db', 'web');
     await importMachineImage(cluster());

@@ -21,7 +21,7 @@ const access = { accessKeyId: 'backups', secretAccessKey: 'not-much-of-a-secret'
 const variables = { AWS_ACCESS_KEY_ID: access.accessKeyId, AWS_SECRET_ACCESS_KEY: access.secretAccessKey };
 const apiVersion = 'muster.dev/v1alpha1';
 
-describe("long: backups in Ceph's gateway for S3, of a shared pool that gets lost", function () {
+describe("long: backups to Ceph's S3 gateway, and the loss of the shared pool that was backed up", function () {
   this.timeout(600_000);
   this.bail(true); // each goes on where the one before it ended
   // Before the cluster, which hands them on to every command.
@@ -73,7 +73,7 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
 
   describeLocks(() => ({ plain: place, access }));
 
-  it('writes a large disk in parts, and keeps as many backups as it is told', async () => {
+  it('uploads a large disk in parts, and retains the configured number of backups', async () => {
     await muster('backup', 'run', 'offsite');
     await cluster().apply({
       apiVersion,
@@ -101,13 +101,13 @@ describe("long: backups in Ceph's gateway for S3, of a shared pool that gets los
     assert.match(await muster('backup', 'verify', place, ...key()), /all 4 files/);
   });
 
-  it('refuses wrong credentials without repeating them', async () => {
+  it('refuses wrong credentials without printing them', async () => {
     const kubectlEnv = { ...cluster().kubectlEnv, AWS_SECRET_ACCESS_KEY: 'mistaken' };
     const { code, stderr } = await tryMuster({ kubectlEnv }, ['backup', 'list', place]);
     assert.deepEqual([code, /403/.test(stderr), stderr.includes('mistaken')], [1, true, false], stderr);
   });
 
-  it('restores it on a new host, into a pool that is recreated', async () => {
+  it('restores the backup on a new host, into a recreated pool', async () => {
     await muster('stop', 'db');
     await restoreOnNewHosts(cluster(), [place, ...key()], 1, async () => {
       // Ceph also succeeds in deleting a pool that is not there.

@@ -86,7 +86,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     assert.match(stderr, /has failed: directory .*backups does not exist: create or mount it/);
   });
 
-  it('writes and checks a backup that shows nothing without its key, and leaves no snapshot', async () => {
+  it('writes and verifies a backup that is unreadable without its key, and leaves no snapshot', async () => {
     await mkdir(place());
     assert.match(await muster('backup', 'run', 'nightly'), /is complete: the store and 7 disks and images/);
     const { status } = await cluster().get(backupSchedules, 'nightly');
@@ -99,7 +99,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     );
   });
 
-  it('removes the older backup, and nothing of others', async () => {
+  it('prunes the older backup, and leaves unrelated data untouched', async () => {
     const older = (await cluster().get(backupSchedules, 'nightly')).status?.lastComplete?.id ?? '';
     await writeFile(path.join(place(), older, 'notes'), 'mine');
     await muster('backup', 'run', 'nightly');

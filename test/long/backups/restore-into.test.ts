@@ -137,7 +137,7 @@ describe('long: restoring into the running cluster', function () {
     );
   });
 
-  it('checks the space first', async () => {
+  it('checks for free space before restoring', async () => {
     const endpoint = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
     assert((await readDataDirFreeBytes(endpoint, neverAborted)) > 1024 ** 2);
     await muster('storage create small btrfs size=256MiB');
@@ -176,7 +176,7 @@ describe('long: restoring into the running cluster', function () {
     assert.deepEqual([await listNames('plain'), await listNames()], ['', before]);
   });
 
-  it('keeps the whole disk of a privileged container, also in an overwrite', async () => {
+  it('preserves all disk content of a privileged container, also when overwriting it', async () => {
     const hostAccess = [{ instances: ['default/root'], privileged: true }];
     await cluster().kubectl([
       'patch',

@@ -185,7 +185,7 @@ describe('long: the backups of a tenant', function () {
     await cluster().kubectl(['delete', 'quota', 'few', '-n', 'blue']);
   });
 
-  it("applies the tenant's Restriction, and undoes what it has begun", async () => {
+  it("enforces the tenant's Restriction on a restore, and rolls back the partial restore", async () => {
     const metadata = { name: 'default', namespace: 'blue' };
     await cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'Restriction', metadata, spec: {} });
     await tenant('exec', 'web', '--', 'sh', '-c', 'echo later >/kept');
@@ -224,7 +224,7 @@ describe('long: the backups of a tenant', function () {
     await untilIds([]);
   });
 
-  it('removes the points of a pruned backup, and those of a deleted schedule', async () => {
+  it('removes the restore points of a pruned backup and of a deleted schedule', async () => {
     await backUp();
     assert.deepEqual(await listIds(), []);
     await admin('backup', 'delete', 'nightly');

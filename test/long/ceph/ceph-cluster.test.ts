@@ -110,7 +110,7 @@ describe('long: three members on a Ceph of three OSDs', function () {
     assert.equal(runsOf(open(), 'web').length, 2);
   });
 
-  it('restarts the instance elsewhere when its member is killed, within the bound and with its last synced write', async () => {
+  it('restarts the instance of a killed member elsewhere, within the time limit, with its last synced write', async () => {
     const bound = (await open().get(members, 'n3')).status?.healing?.boundSeconds ?? 0;
     await open().kubectl(['cordon', 'n1']);
     await write('last');
@@ -127,7 +127,7 @@ describe('long: three members on a Ceph of three OSDs', function () {
     assert(seconds < bound);
   });
 
-  it('takes the member back, which deletes nothing', async () => {
+  it('readmits the failed member, which deletes no data when it returns', async () => {
     const before = await listImages();
     await open().lab.start(open().lab.member(3));
     await untilHealing(open(), 'n3', /^Watched/);

@@ -19,7 +19,7 @@ describe('long: the driver ceph', () => {
     before(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'createPool' }))));
     after(() => Promise.all([from(), to('m2')].map((end) => end.apply({ action: 'closePool' }))));
     describeBlockDriver('ceph', from);
-    describe('and one of directories', () => {
+    describe('with an additional dir pool', () => {
       const files = () => {
         const { host, test } = from();
         return {

@@ -95,7 +95,7 @@ describe('long: a virtual machine on Ceph', function () {
     assert.equal(await vm.sh('cat /root/letter; head -n 1 /dev/sdb'), 'before\non disk');
   });
 
-  it('takes its memory along through the pool when its stop is stateful', async () => {
+  it('transfers its saved memory through the Ceph pool after a stateful stop', async () => {
     await muster('volume detach shared disk vm');
     await vm.patch({ statefulStop: true, devices: { data: null } });
     await vm.untilTrue('! ls /sys/bus/virtio/drivers/virtiofs | grep -q virtio');

@@ -42,7 +42,7 @@ describe('long: moves into Ceph and out of it', function () {
 
   itUsesTheTrash(cluster, { root: 'shared', volume: 'shared' });
 
-  it('swaps a disk on RBD, and drops no more than a shortage needs', async function () {
+  it('swaps an RBD disk with its version in the trash, and purges only enough trash to free the needed space', async function () {
     this.timeout(900_000);
     const { spec } = await cluster().get(storagePools, 'shared');
     const ceph = (...words: string[]) =>
@@ -64,7 +64,7 @@ describe('long: moves into Ceph and out of it', function () {
     await ceph('osd', 'set-full-ratio', '0.95');
   });
 
-  it("has moved its snapshot too, and left nothing that blocks the pool's deletion", async () => {
+  it("moves the instance's snapshot too, and leaves nothing that blocks the pool's deletion", async () => {
     await muster('restore web early');
     assert.equal(await inside('web', 'cat /note'), 'early');
     await muster('storage delete shared');

@@ -84,7 +84,7 @@ describe('long: the raw disks of a VM on Ceph', function () {
     await untilHolds('published', '12 MiB, letter');
   });
 
-  it('is copied to a pool of directories and back', async () => {
+  it('is copied to a dir pool and back', async () => {
     await muster('stop vm --force');
     await muster('copy vm file --storage local');
     await muster('copy file back --storage common');

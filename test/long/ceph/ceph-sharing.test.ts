@@ -84,7 +84,7 @@ describe('long: sharing a Ceph', () => {
       assert.equal(await read('m1'), 'synced');
     });
 
-    it('is attached again by a member that has lost its client, and has another name by now', async () => {
+    it('is reattached by a member that lost its RBD client and has since been renamed', async () => {
       const { driver, host, pool } = on('m1');
       const directory = join(host.places.records, 'rbd');
       const pidFile =
@@ -98,7 +98,7 @@ describe('long: sharing a Ceph', () => {
       await write('m1', 'again');
     });
 
-    it('is locked after an attaching, and free after a detaching, wherever musterd was killed in them', async () => {
+    it('is locked after an attach and unlocked after a detach, at whichever step musterd was killed', async () => {
       const cutOff = async (step: typeof attach | typeof detach, index: number): Promise<boolean> => {
         const commands = new CutCommands(open().commands);
         const driver = await on().openDriver(commands);
@@ -201,7 +201,7 @@ describe('long: sharing a Ceph', () => {
     before(() => on().apply({ action: 'createPool' }, create, { action: 'createSnapshot', ...snapshot }));
     after(() => on().apply({ action: 'closePool' }));
 
-    it('is not deleted by a former member that lets go of it meanwhile', async () => {
+    it('is not deleted by its previous member, which detaches it concurrently', async () => {
       const { commands } = open();
       const seen = Promise.withResolvers<undefined>();
       const replaced = Promise.withResolvers<undefined>();
@@ -238,7 +238,7 @@ describe('long: sharing a Ceph', () => {
   });
 
   describe('an OSD pool', () => {
-    it('is made as the pool says, measured, and deleted with it', async () => {
+    it('is created as the StoragePool specifies, reports its usage, and is deleted with the StoragePool', async () => {
       const own = describePool('own', { ceph: { osdPool: 'named', placementGroups: 2, replicas: 1 } })();
       await own.apply({ action: 'createPool' });
       assert.equal(await run('ceph', 'osd pool get named pg_num'), 'pg_num: 2');
@@ -255,7 +255,7 @@ describe('long: sharing a Ceph', () => {
       assert.deepEqual([await run('rbd', 'ls theirs'), (await own.observe()).exists], ['precious', false]);
     });
 
-    it('is taken over only when the pool reports it, and stays even if it is empty', async () => {
+    it('is adopted only with spec.takeOver if it already exists, and is then not deleted even if empty', async () => {
       await run('ceph', 'osd pool create old');
       await assert.rejects(describePool('old')().apply({ action: 'createPool' }), /InUse.*spec.takeOver/);
       const taken = describePool('old', { takeOver: true, ceph: { dataPool: 'theirs' } })();
@@ -283,7 +283,7 @@ describe('long: sharing a Ceph', () => {
       });
     });
 
-    it('is not taken for absent by a member that cannot log in', async () => {
+    it('is not reported as missing by a member that cannot authenticate to Ceph', async () => {
       await assert.rejects(describePool('both', { ceph: { user: 'nobody' } })().observe(), /running rbd/);
       const ceph = { configFile: '/nonexistent' };
       await assert.rejects(describePool('both', { ceph })().observe(), /cannot read \/nonexistent/);

@@ -39,7 +39,7 @@ describe('long: the driver cephfs', () => {
       assert.equal((await on('m1').observe()).inTransfer, undefined);
     });
 
-    it('refuses a directory that holds something', async () => {
+    it('refuses a directory that is not empty', async () => {
       const taken = describePool('taken', { cephfs: { path: `/both/instances/${name}` } })();
       await assert.rejects(taken.apply({ action: 'createPool' }), /not empty/);
       await taken.apply({ action: 'deletePool' });

@@ -17,7 +17,7 @@ const sendingSnapshot = (driver: StorageDriver): StorageDriver => ({
     driver.send(pool, { ...sending, call: toSnapshotCall(sending.call, 'first') }, signal),
 });
 
-describe('long: the driver cephfs, cut off', function () {
+describe('long: the cephfs driver, killed during an operation', function () {
   // Ceph waits a minute for each client that was killed.
   this.timeout(10 * 60_000);
   const { describeKilled } = useCephHosts('cephfs', 'cutfs');

@@ -74,7 +74,7 @@ describe('long: a volume on CephFS', () => {
     assert.equal(await a.sh('ls -A /data/.snap/plain'), '');
   });
 
-  it('is copied within its pool, to another and back, and given read-only to what runs', async () => {
+  it('is copied within its pool, to another pool and back, and attached read-only to a running instance', async () => {
     await muster('volume snapshot shared data first');
     await b.sh('echo after >/data/letter');
     await muster('volume copy shared/data/first shared/twin');
@@ -103,7 +103,7 @@ describe('long: a volume on CephFS', () => {
     assert.equal(await b.sh('stat -c %u:%g /again/letter; cat /again/letter'), '33:44\nbefore');
   });
 
-  it('keeps what a container wrote just before its end, and is restored only when it runs on no member', async () => {
+  it("keeps a container's last writes before it stops, and is restored only while no member uses it", async () => {
     const isOnFirst = (await cluster().get(storageVolumes, 'data')).status?.member === 'n1';
     const [near, far] = isOnFirst ? ['a', 'b'] : ['b', 'a'];
     await driveMachine(cluster, near).sh('echo unsynced >/data/last');

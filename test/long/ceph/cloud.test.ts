@@ -21,7 +21,7 @@ import { eventually } from '../../support/eventually.ts';
 
 const page = 'docs/how-to/cloud.md';
 
-describe('long: a cloud of bare Debian 13 hosts, as its page says', function () {
+describe('long: a cloud set up on fresh Debian 13 hosts, as documented', function () {
   this.timeout(20 * 60_000);
   this.bail(true); // each goes on where the one before it ended
   const lab = new BareHosts('cloud', 224);
@@ -173,7 +173,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     });
   });
 
-  it('lets that host take the place of one that is lost for good', async () => {
+  it('lets a previously removed host replace a permanently lost member', async () => {
     await n2.powerOff();
     await waitFor('healed instances', async () => {
       assert.match(await run('muster cluster list'), /n2 .*Offline/);

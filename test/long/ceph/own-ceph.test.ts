@@ -157,7 +157,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await inside('web', 'cat /root/file'), 'kept');
   });
 
-  it('starts its daemons again for an option, in order and one at a time', async () => {
+  it('restarts the Ceph daemons in order, one at a time, when an option changes', async () => {
     await configure({ osd_max_backfills: '3' });
     const order = new Set<string>();
     await waitFor('all daemons anew', async () => {
@@ -190,7 +190,7 @@ describe('long: the Ceph that one member runs', function () {
     assert.equal(await readPid('osd.1'), osd);
   });
 
-  it('is recreated after a restore on a new host, as the page of the cloud says', async () => {
+  it('is recreated after a restore on a new host, as the cloud documentation describes', async () => {
     const directory = path.join(cluster().directory, 'reader');
     const place = path.join(cluster().directory, 'backups');
     await Promise.all([directory, place].map((dir) => mkdir(dir)));

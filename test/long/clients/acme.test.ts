@@ -59,7 +59,7 @@ describe('a certificate from an ACME CA on three members', function () {
     await waitForNext(await cluster().lab.listMembers());
   });
 
-  it('is renewed before its end, while a watch and a shell stay open and kubeconfigs continue working', async () => {
+  it('is renewed before it expires, while a watch and a shell stay open and kubeconfigs keep working', async () => {
     const all = await cluster().lab.listMembers();
     const former = await waitForNext(all);
     const admin = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
@@ -86,7 +86,7 @@ describe('a certificate from an ACME CA on three members', function () {
     assert.match(await cluster().kubectl(['get', 'events', '-A']), /Normal +Issued .*api\.muster\.test/);
   });
 
-  it('is renewed by the next leader, and taken by a member when it is back', async () => {
+  it('is renewed by the next leader, and loaded by an offline member when it returns', async () => {
     const all = await cluster().lab.listMembers();
     const { leader, other } = await findLeader(cluster());
     await pebble.resolve(domain, cluster().lab.member(other));

@@ -85,7 +85,7 @@ describe('long: alerts and dashboard, by promtool', function () {
     assert.equal(code, 0, stdout + stderr);
   }
 
-  it('finds no fault with the rules, each of which has a case', async () => {
+  it('validates the alert rules, and has a test case for each rule', async () => {
     const text = await readFile(rulesFile, 'utf8');
     await promtool(['check', 'rules', '--lint=all', '--lint-fatal'], load(text) as object);
     const tried = cases.flatMap(([, alert]) => alert?.split(' ', 1) ?? []);

@@ -156,7 +156,7 @@ describe("long: Argo CD's application controller and repo server", function () {
     assert.equal((await cluster().get(instances, 'cache')).status?.state, 'Running');
   });
 
-  it('prunes', async () => {
+  it('prunes objects that were removed from Git', async () => {
     await push({
       'web.yaml': undefined,
       'cache.yaml': undefined,
@@ -188,7 +188,7 @@ describe("long: Argo CD's application controller and repo server", function () {
     await waitForHealth('Healthy');
   });
 
-  it('takes every object of a new cluster for Healthy, with a controller or without', async () => {
+  it('assesses every object of a new cluster as Healthy, whether or not its kind has a controller', async () => {
     await cluster().apply({
       apiVersion: instances.apiVersion,
       kind: 'Identity',

@@ -95,7 +95,7 @@ describe('long: programs that deploy and wait', function () {
     }
   });
 
-  it('Flux waits for nothing that a new cluster has, with a controller or without', async () => {
+  it('Flux sees every object of a new cluster as ready, whether or not its kind has a controller', async () => {
     await cluster().apply({
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Identity',

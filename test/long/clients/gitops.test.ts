@@ -138,7 +138,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     assert.deepEqual(await readVersions(kinds), objects);
   });
 
-  it('puts a change by hand back within 10 s, also one that follows at once', async () => {
+  it('reverts a manual change within 10 s, and a second change made immediately afterwards', async () => {
     for (const what of ['a change put back', 'the next one']) {
       await editByHand('c7');
       await measure(what, () => waitForValue('c7', '1'));
@@ -168,7 +168,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     }
   });
 
-  it('leaves all as it was for a broken commit', async () => {
+  it('changes no object when a commit is invalid', async () => {
     const before = await readVersions(kinds);
     await repository.commit({
       'live/101.yaml': buildConfigMap('c1', '2'),

@@ -9,7 +9,7 @@ import { useEveryCommand } from '../../support/clients/use-every-command.ts';
 /** Those between are part of every run of the tests: `test/conformance/foreign-clients.test.ts`. */
 const minors = [20, 22, 23, 24, 25, 26, 28, 29, 31, 33, 34];
 
-describe('long: kubectl of every year', function () {
+describe('long: old and new kubectl versions', function () {
   this.timeout(90_000);
   let directory = '';
   let server: TestApiServer;

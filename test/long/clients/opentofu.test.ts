@@ -65,7 +65,7 @@ describe('long: OpenTofu with the kubernetes provider', function () {
     assert.deepEqual(await readInstances(), describeRunning('80Mi'));
   });
 
-  it('destroys', async () => {
+  it('deletes the managed objects on destroy', async () => {
     assert.match(await tofu('destroy', '-auto-approve'), /5 destroyed/);
     await cluster().kubectl(['wait', '--for=delete', 'instance/db-0', 'instance/db-1', '--timeout=50s']);
     assert.deepEqual([await readInstances(), await readContainers(cluster().lab.member(1))], [[], {}]);

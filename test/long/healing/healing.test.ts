@@ -36,7 +36,7 @@ describe('long: healing', function () {
     await open().kubectl(['delete', 'instances,fencedevices', '--all']);
   });
 
-  it('stops an instance whose musterd hangs, here the leader’s, and brings it home afterwards', async () => {
+  it('stops an instance when musterd hangs on its member (the leader), and later moves it back to that member', async () => {
     const member = (await open().get(clusters, 'cluster')).status?.leader ?? '';
     const index = Number(member.slice(1));
     await open().apply(buildInstance('tied', { healing: 'recreate', placement: { member } }));

@@ -68,7 +68,7 @@ describe('long: healing from copies on other members', function () {
     );
   });
 
-  it('keeps no snapshot between two copies, and no more than two bases', async () => {
+  it('keeps no Snapshot between standby syncs, and at most two base snapshots for incremental transfers', async () => {
     for (const name of pools) await change(name, { standby: { everySeconds: 3_600 } });
     for (const name of pools) await until(name, ({ standby }) => standby?.next === undefined);
     await eventually('end of the snapshots', healingWaitMs, async () =>
@@ -134,7 +134,7 @@ describe('long: healing from copies on other members', function () {
     await waitUntilVolumeSettled(open(), 'data-local', 'n2');
   });
 
-  it('goes back to the source of a move whose target dies at the hand-over', async () => {
+  it('recovers an instance on the source member if the target of its move dies during the handover', async () => {
     await launchHealable(open(), 'mover', 'n2');
     await runInside(open(), 'mover', 'echo kept >/note');
     const report = (move: object) =>

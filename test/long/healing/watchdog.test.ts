@@ -46,7 +46,7 @@ async function boot(steps: string): Promise<readonly string[]> {
   }
 }
 
-describe('long: the guard with a watchdog', function () {
+describe('long: the lease guard process with a watchdog device', function () {
   this.timeout(limitMs + 60_000);
 
   it('does not reset the host when a lease ends, and resets it when the guard dies', async () => {

@@ -85,7 +85,7 @@ describe('long: a member of another architecture', function () {
     assert.equal(await muster('exec arm -- uname -m'), 'aarch64\n');
   });
 
-  it('gets no instances of another architecture, even if it is emptier or named', async () => {
+  it('gets no instances of another architecture, even if it is less loaded or explicitly targeted', async () => {
     const names = ['one', 'two', 'three'];
     await cluster().apply(buildList(names.map((name) => buildInstance(name, { running: false }))));
     for (const name of names) await explain(name, /n1 +chosen.*n2 +unsuitable +has architecture aarch64/s);

@@ -151,7 +151,7 @@ describe('long: drift of every type of network and device', function () {
         await checkDrift(host(), { before, reporter: 'guest' });
       });
 
-  it('names the members and the port of an OVN tunnel that is dropped, or only its full packets', async () => {
+  it('reports the members and port of an OVN tunnel that drops all packets, or only full-MTU packets', async () => {
     await applyNetwork(cluster(), 'probed', { type: 'ovn' });
     for (const [rule, wanted] of [
       ['udp dport 6081 drop', /tunnel from n1 to n2 does not work: .* UDP port 6081/],

@@ -18,7 +18,7 @@ import { addressOf, applyImage, buildImage, buildInstance } from '../../support/
 const waitMs = 90_000;
 
 /** Each case takes away the cause and nothing else: the object that failed is never touched again. */
-describe('long: a fault is told, leaves nothing half-made, and passes with its cause', function () {
+describe('long: a fault is reported, leaves no partial state, and clears when its cause is fixed', function () {
   this.timeout(4 * waitMs);
   const open = useTestCluster({
     name: 'causes',

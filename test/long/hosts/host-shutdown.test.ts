@@ -78,7 +78,7 @@ describe('long: the package stops instances when the host shuts down', function 
     await rm(work, { recursive: true, force: true });
   });
 
-  it('leaves them running through a restart, with no process left in the service', async () => {
+  it("keeps instances running through a service restart, with no process left in the service's cgroup", async () => {
     const containers = await describeContainers(host);
     assert.match(await host.run('cat /proc/$(pgrep -x dnsmasq | head -1)/cgroup'), /:\/muster\/helpers$/m);
     await host.run('systemctl restart muster');
@@ -106,9 +106,9 @@ describe('long: the package stops instances when the host shuts down', function 
     assert.equal(stdout.match(/^WARN +lxcfs /gm)?.length, 1);
   });
 
-  it('stops them in order while musterd is running', assertOrderlyReboot);
+  it('stops instances in order while musterd is running', assertOrderlyReboot);
 
-  it('stops them in order after musterd has crashed', async () => {
+  it('stops instances in order after musterd has crashed', async () => {
     await host.run(`
       mkdir /run/systemd/system/muster.service.d
       printf '[Service]\\nRestart=no\\n' >/run/systemd/system/muster.service.d/test.conf
@@ -117,7 +117,7 @@ describe('long: the package stops instances when the host shuts down', function 
     await assertOrderlyReboot();
   });
 
-  it('stops them in order while musterd does not react to SIGTERM', async () => {
+  it('stops instances in order while musterd does not react to SIGTERM', async () => {
     await host.run(`
       mkdir /run/systemd/system/muster.service.d
       printf '[Service]\\nKillSignal=SIGWINCH\\nTimeoutStopSec=3s\\n' >/run/systemd/system/muster.service.d/test.conf
@@ -125,7 +125,7 @@ describe('long: the package stops instances when the host shuts down', function 
     await assertOrderlyReboot();
   });
 
-  it('leaves them running through a removal, and activates the unit at installation while musterd stays stopped', async () => {
+  it('keeps instances running on package removal, and activates the unit on install while musterd is stopped', async () => {
     const containers = await describeContainers(host);
     await host.run('systemctl stop muster; apt-get remove -y muster');
     assert.equal((await host.try(`systemctl is-active ${unit}`)).stdout, 'inactive\n');
@@ -135,7 +135,7 @@ describe('long: the package stops instances when the host shuts down', function 
     await assertOrderlyReboot();
   });
 
-  it('has musterd stop them where the unit is masked', async () => {
+  it('stops instances from musterd if the shutdown unit is masked', async () => {
     await host.run(`ln -s /dev/null /run/systemd/system/${unit}; systemctl daemon-reload`);
     await host.run(`systemctl stop ${unit}; rm -rf /run/muster-shutdown`);
     assert.match((await host.try('muster doctor')).stdout, /^WARN +shutdown .*not active/m);

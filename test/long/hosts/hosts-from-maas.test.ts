@@ -121,7 +121,7 @@ describe('long: hosts from MAAS', function () {
     }
   });
 
-  it('continues after it was killed, here with a bundle', async () => {
+  it('resumes provisioning after the command was killed, installing from a bundle', async () => {
     const line = `host create m4 --from maas --zone east --bundle ${bundle}`;
     const before = maas.changes.length;
     const cut = spawn(program, [...first, ...line.split(' ')], { env, stdio: 'ignore' });
@@ -143,7 +143,7 @@ describe('long: hosts from MAAS', function () {
     assert.doesNotMatch((await muster('host list')) + (await muster('cluster list-tokens')), /m5/);
   });
 
-  it('installs no package that has another checksum, and gives up a cluster that is not founded', async () => {
+  it('refuses a package with a wrong checksum, and abandons a cluster that was not bootstrapped', async () => {
     const place = `--new-cluster ${reader}/other.kubeconfig`;
     const wrong = bundle.replace(/=.*/, `=${'0'.repeat(64)}`);
     assert.match(

@@ -122,7 +122,7 @@ describe('long: install with npm', function () {
       );
     });
 
-    it('founds a member and runs a command in a container', async () => {
+    it('bootstraps a cluster member and runs a command in a container', async () => {
       // An upgrade installs it, and the booted host has no mirror.
       await bootAndLaunch('apt-get install -y dpkg-repack');
       // lxcfs' unit does not start on a test host, which systemd takes for a container.
@@ -160,7 +160,7 @@ describe('long: install with npm', function () {
       );
     });
 
-    it('goes back to the package that the setup has kept', async () => {
+    it('rolls back to the previous package, which the setup has saved', async () => {
       const container = await describeContainers(host);
       await host.run('apt-get install -y --allow-downgrades /var/lib/muster-release/previous/*.deb', slow);
       await eventually('the instance', 60_000, () => host.run('muster exec web -- true'));
@@ -183,7 +183,7 @@ describe('long: install with npm', function () {
     before(startBare);
     after(cleanUp);
 
-    it('founds a member and runs a command in a container', async () => {
+    it('bootstraps a cluster member and runs a command in a container', async () => {
       const printed = await runOnline(`${await readScript('From Git')}
         test -z "$(command -v cc)"
         npx muster setup --minimal

@@ -150,7 +150,7 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
     assert.equal(await listDenials(), '');
   });
 
-  it('compiles one AppArmor profile for all of them, and leaves nothing of a deleted one', async () => {
+  it('compiles one AppArmor profile for all containers, and cleans up after a deleted container', async () => {
     const listLoaded = () =>
       host.run('cd /sys/kernel/security/apparmor; sort profiles; ls policy/namespaces');
     const compiled = await listCompiled();

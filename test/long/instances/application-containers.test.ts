@@ -162,7 +162,7 @@ describe('long: application containers', function () {
     assert.equal((await get('stays')).status?.pid, before.status?.pid);
   });
 
-  it('is updated when its tag moves, if it asks for that, and keeps its volume', async () => {
+  it('is updated when its image tag changes, if it has opted in, and keeps its volume', async () => {
     const before = await get('stays');
     const follower = await get('follows');
     await inside('follows', 'touch /scratch');
@@ -198,7 +198,7 @@ describe('long: application containers', function () {
     assert.equal(await inside('own', 'stat -c %u:%g /data'), '7:4\n');
   });
 
-  it('sets up a NIC that comes while it runs', async () => {
+  it('configures a NIC that is hotplugged while the container runs', async () => {
     await muster('config device add own eth1 nic network=musterbr0');
     await eventually('its address', 30_000, async () =>
       assert.match(await inside('own', 'ip -4 addr show dev eth1'), /inet /),
@@ -364,7 +364,7 @@ networks: { back: { internal: true } }
       await assertRuns(4);
     });
 
-    it('leaves an instance stopped after any exit with Never', async () => {
+    it('leaves an instance with restart policy Never stopped after any exit', async () => {
       await muster('config set vault boot.autorestart=false');
       await muster('restart vault');
       await tryMuster(cluster(), ['exec', 'vault', '--', 'sh', '-c', 'kill -QUIT 1']);

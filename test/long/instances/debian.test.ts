@@ -124,7 +124,7 @@ describe('long: a Debian container with systemd', function () {
         assert.equal(await shell(name, 'greet'), 'hello');
       });
 
-      it('is limited while it runs', async () => {
+      it('gets resource limits applied while it runs', async () => {
         await shell(name, 'touch /run/same-boot');
         await way.limit();
         await expectInside(name, `test -e /run/same-boot && { ${memoryLimit}; }`, `${300 * 1024 * 1024}`);

@@ -54,12 +54,12 @@ describe('long: Docker in an instance', function () {
     );
   });
 
-  it('runs one after a move', async () => {
+  it('runs a Docker container after the instance is moved', async () => {
     await muster('move docks --target n2');
     await assertRunsContainer();
   });
 
-  it('runs one after the restore of a snapshot, and of a backup', async () => {
+  it('runs a Docker container after the instance is restored from a snapshot, and from a backup', async () => {
     await muster('snapshot docks one');
     await muster('restore docks one');
     await assertRunsContainer();
@@ -70,7 +70,7 @@ describe('long: Docker in an instance', function () {
     await assertRunsContainer();
   });
 
-  it('runs one after a healing', async () => {
+  it('runs a Docker container after the instance fails over to another member', async () => {
     await patch('instance/docks', { standby: { everySeconds: 3_600, member: 'n3' } });
     await cluster().kubectl(['wait', '--for=condition=Healable', 'instance/docks', '--timeout=5m'], {
       timeoutMs: 310_000,

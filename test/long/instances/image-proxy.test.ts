@@ -152,7 +152,7 @@ describe('long: images from incus-simplestreams through tinyproxy', () => {
     );
   });
 
-  it('keeps the password in a Secret only, which goes with the setting', async () => {
+  it('stores the proxy password only in a Secret, which is deleted when the proxy is unset', async () => {
     assert.doesNotMatch(
       await cluster().kubectl(['get', 'clusters,images,events', '-A', '-o', 'json']),
       /hunter/,

@@ -92,7 +92,7 @@ describe('cluster: an in-place rollout of containers', function () {
     );
   });
 
-  it('does so when the leader is killed during the update, and again during the rollback', async () => {
+  it('rolls back every replica although the leader is killed during the update and during the rollback', async () => {
     const specs = (await listInstances(cluster())).map(({ spec }) => spec);
     await muster('rollout retry db');
     for (const [phase, updated] of [

@@ -50,7 +50,7 @@ describe('long: Secrets in a VM', function () {
     assert.equal(await sh(script), '440 7 8\n1\n 00 ff');
   });
 
-  it('follows changes, also after a restart of musterd', async () => {
+  it('propagates Secret changes to the guest, also after a restart of musterd', async () => {
     await setSecret(2);
     await untilVersion(2);
     await cluster().kill(cluster().lab.member(1));
@@ -60,7 +60,7 @@ describe('long: Secrets in a VM', function () {
     await untilVersion(3);
   });
 
-  it('keeps and follows them over a live move', async () => {
+  it('keeps the Secret files across a live move, and still updates them', async () => {
     const bootId = await sh('cat /proc/sys/kernel/random/boot_id');
     await patch({ placement: { member: 'n2' } });
     const { status } = await until('has moved', ({ lastMove }) => lastMove?.to === 'n2');
@@ -71,7 +71,7 @@ describe('long: Secrets in a VM', function () {
     assert.equal(await sh('cat /proc/sys/kernel/random/boot_id'), bootId);
   });
 
-  it('has them again after a reboot inside', async () => {
+  it('provides the Secret files again after the guest reboots itself', async () => {
     const readBootId = () => sh('cat /proc/sys/kernel/random/boot_id');
     const before = await readBootId();
     await sh('setsid sh -c "sleep 1; reboot -f" </dev/null >/dev/null 2>&1 &');
@@ -128,7 +128,7 @@ for (const [what, type, subnet] of [
       assert.deepEqual(lines.toSorted(), [sshKey('a'), sshKey('b')]);
     });
 
-    it('follows a change', async () => {
+    it('propagates a Secret change to the guest', async () => {
       await cluster().apply(buildSecret('db', { ...values, password: 'two' }));
       await untilTrue('grep -qx two /run/secrets/password');
       assert.equal(await sh('echo $PASSWORD'), 'two');

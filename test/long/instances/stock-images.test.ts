@@ -51,7 +51,7 @@ describe('long: images that rely on cloud-init and netplan', function () {
     assert.equal(await inside(name, 'systemctl is-system-running --wait || systemctl --failed'), 'running');
   }
 
-  it('leaves the containers of 0.2.0 as they are', async () => {
+  it('does not change containers created by release 0.2.0', async () => {
     for (const [alias, templates] of Object.entries({ ubuntu: {}, templated: seedTemplates })) {
       const { metadata, rootfs } = await provideUbuntuLikeImage(templates);
       await muster(`image import ${metadata} ${rootfs} --alias ${alias}`);
@@ -89,7 +89,7 @@ describe('long: images that rely on cloud-init and netplan', function () {
     await assertSetUp('plain');
   });
 
-  it('sets it up only once, and its copy again', async () => {
+  it('initializes a container only once, and initializes its copy again', async () => {
     const before = await inside('plain', describeSetUp);
     await muster('restart plain');
     await waitForBoot('plain');

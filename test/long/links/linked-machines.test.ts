@@ -17,7 +17,7 @@ import {
   untilStates,
 } from '../../support/workloads/replication.ts';
 
-describe('long: a virtual machine goes to a linked cluster', function () {
+describe('long: transferring a VM to a linked cluster', function () {
   this.timeout(2 * bootMs);
   const open = useLinkedClusters({
     a: { name: 'xvma', subnet: 100, members: 1, prepare: importMachineImage },
@@ -103,7 +103,7 @@ describe('long: a virtual machine moves live to a linked cluster', function () {
     );
   }
 
-  it('is refused until both sides allow it, and runs on', async () => {
+  it('is refused until both clusters allow live moves, and keeps running', async () => {
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a')]);
     held.assertWhole = await launchBusyMachine(here, { member: 'n1', pool: 'local', restSeconds: 1 });

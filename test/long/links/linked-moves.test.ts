@@ -34,7 +34,7 @@ describe('long: copies and moves between linked clusters', function () {
       assert.match(JSON.stringify((await cluster.get(transfers, name)).status), wanted);
     });
 
-  it('fetches a copy under another name into another driver, and refreshes it', async () => {
+  it('pulls a copy of an instance under a new name into a pool of another driver, and refreshes it', async () => {
     const { a, b } = open();
     await letIn(a, 'b', 'muster:link-source');
     await launchDiarist(a, 'web', 'n2', 'fast');
@@ -55,7 +55,7 @@ describe('long: copies and moves between linked clusters', function () {
     await runMuster(b, ['delete', 'twin', '--force']);
   });
 
-  it('gives the other cluster the files of a snapshot, and no stream, list or live disk', async () => {
+  it("lets the linked cluster read a snapshot's files, but no native stream, listing or live disk", async () => {
     const { a, b } = open();
     const through = '/apis/muster.dev/v1alpha1/clusterlinks/a/proxy/apis/muster.dev/v1alpha1/namespaces';
     const { uid = '' } = (await a.get(snapshots, 'web.early')).metadata;
@@ -101,7 +101,7 @@ describe('long: copies and moves between linked clusters', function () {
     assert.equal(await runInside(a, 'web', 'cat /diary'), 'start\n');
   });
 
-  it('gives up on an instance that gets a volume meanwhile', async () => {
+  it('aborts the transfer of an instance if a volume is attached to it meanwhile', async () => {
     const { a, b } = open();
     await begin(a, 'late', { to: 'b' });
     await until(a, 'late', /storage pool/);
@@ -141,7 +141,7 @@ describe('long: copies and moves between linked clusters', function () {
     assertNeverTwice(open(), 'web');
   });
 
-  it('fetches it back onto btrfs, and moves a volume by itself', async () => {
+  it('pulls a moved instance back into a btrfs pool, and moves a standalone volume', async () => {
     const { a, b } = open();
     await runMuster(a, ['move', 'b:web', 'web', '--storage', 'fast', '--target', 'n2']);
     assert.equal(

@@ -89,7 +89,7 @@ describe('links between two clusters of three members', function () {
     await waitForStates(b, 'second', allActive);
   });
 
-  it('ends the shell of a link that is revoked, and not that of the other', async () => {
+  it('closes the shell session of a revoked link, and keeps the session of another link open', async () => {
     const { a, b } = both();
     const kept = await openShell(endpointOf(a, 'b'), 'web');
     const revoked = await openShell(endpointOf(a, 'second'), 'web');

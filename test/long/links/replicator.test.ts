@@ -18,7 +18,7 @@ const allIn = (state: string) => Object.fromEntries(names.map((name) => [name, s
 // Each writes the time every second, and its shutdown.
 const inittab = `-e '1i ::respawn:/bin/sh -c "while sleep 1; do date +%s >>/clock; done"' -e '1i ::shutdown:echo stop >>/diary'`;
 
-describe('long: a namespace is replicated, taken over, and brought back', function () {
+describe('long: namespace replication, failover and failback', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
     a: { name: 'xrepa', subnet: 186, members: 3, prepare: applyImage },
@@ -39,7 +39,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
       ({ copiedAt, lastRunStatus }) => Date.parse(copiedAt ?? '') > sinceMs && lastRunStatus === 'Completed',
     );
 
-  it('runs only from a leader to a standby', async () => {
+  it('replicates only from a leader namespace to a standby namespace', async () => {
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a'), applyInstances(a, names)]);
     for (const name of names)
@@ -157,7 +157,7 @@ describe('long: a namespace is replicated, taken over, and brought back', functi
     assert.equal(await runInside(a, 'one', 'cat /mnt/note'), 'unreplicated\n');
   });
 
-  it('makes up for a run during which the link was cut', async () => {
+  it('catches up on a replication run that was missed while the link was down', async () => {
     const { a } = open();
     const wire = (state: string) =>
       runCommand('ip', ['-n', describeHub(a.lab.spec).namespace, 'link', 'set', 'other', state]);

@@ -11,7 +11,7 @@ import type { OldDaemon } from '../../support/old-hosts/old-daemon.ts';
 
 const numbers = [1, 2, 3];
 
-describe('long: a cluster of LXD becomes one of Muster', function () {
+describe('long: adopting an LXD cluster into Muster', function () {
   this.timeout(900_000);
   const held: { old?: LxdCluster } = {};
   after(() => held.old?.[Symbol.asyncDispose]());
@@ -54,7 +54,7 @@ describe('long: a cluster of LXD becomes one of Muster', function () {
     }
   });
 
-  it('takes no instance of another host', () =>
+  it('does not adopt an instance that is on another host', () =>
     on(1).refused('take web2', /is on n2; run this command there/));
 
   for (const number of numbers) {

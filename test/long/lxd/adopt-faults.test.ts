@@ -13,7 +13,7 @@ import { useAdopt } from '../../support/old-hosts/adopt-prompt.ts';
 import { furnish } from '../../support/old-hosts/furnish.ts';
 import { startOldDaemon, type OldDaemon } from '../../support/old-hosts/old-daemon.ts';
 
-describe('long: adoptions that are not the plain case', function () {
+describe('long: faults and edge cases in adopting LXD instances', function () {
   this.timeout(900_000);
   const held: { old?: OldDaemon } = {};
   after(() => held.old?.stop());
@@ -75,7 +75,7 @@ describe('long: adoptions that are not the plain case', function () {
     await lxc('rename first one');
   });
 
-  it('takes no volume from under an instance of another project', async () => {
+  it('does not adopt a volume that an instance of another project uses', async () => {
     await lxc(
       'project create guest -c features.profiles=false -c features.images=false -c features.storage.volumes=false',
     );
@@ -121,13 +121,13 @@ describe('long: adoptions that are not the plain case', function () {
     assert.equal(await inside('slow', 'cat /same'), 'bbbb');
   });
 
-  it('does not bring back what was deleted here', async () => {
+  it('does not adopt again an object that was deleted in Muster', async () => {
     await muster('delete slow --force');
     assert.match(await adopt('take slow'), /then deleted here/);
     assert(!(await cluster().list(instances)).some(({ metadata }) => metadata.name === 'slow'));
   });
 
-  it('starts the original again when the last pass fails', async () => {
+  it('restarts the original instance if the final sync fails', async () => {
     await insideOld(
       'wide',
       `rm /odd; echo '::shutdown:/bin/sh -c "touch /odd; chown 70000 /odd"' >> /etc/inittab; kill -HUP 1`,
@@ -165,7 +165,7 @@ describe('long: adoptions that are not the plain case', function () {
     assert.equal(await muster('exec old-till -n shop -- stat -c %u /etc'), '0');
   });
 
-  it('lets no user but an administrator have a member read a directory', async () => {
+  it('allows only administrators to make a member read a host directory', async () => {
     const url =
       '/apis/muster.dev/v1alpha1/namespaces/default/instances/wide/fill?pid=1&base=0&pass=last&folder=/etc';
     await cluster().kubectl(['create', 'role', 'all', '--verb=*', '--resource=*.*']);
@@ -192,7 +192,7 @@ describe('long: adoptions that are not the plain case', function () {
     await runCommand('cmp', [path.join(directory, 'root.img'), `/proc/${process.pid}/fd/${disk.fd}`]);
   });
 
-  it('copies from another host by its address, and only from the one that was meant', async () => {
+  it('copies from a remote host by its address, and refuses a host other than the intended one', async () => {
     const client = path.join(cluster().directory, 'client');
     const makeKey =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-384 -sha384 -nodes -subj /CN=adopt -days 2';

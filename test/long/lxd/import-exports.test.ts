@@ -16,7 +16,7 @@ import { prepareMoves } from '../../support/workloads/moves.ts';
 
 const compressions = ['none', 'gzip', 'bzip2', 'xz', 'lzma', 'zstd', 'squashfs'];
 
-describe('long: what LXD and Incus export', function () {
+describe('long: importing LXD and Incus export files', function () {
   this.timeout(400_000);
   const cluster = useTestCluster({ name: 'exports', subnet: 203, members: 1, prepare: prepareMoves });
   const { muster, attempt, refused, inside, at, sh, findRoot, leavesNothing } = useImports(cluster);
@@ -87,7 +87,7 @@ describe('long: what LXD and Incus export', function () {
           await refused('volume import fast ~/web.tar', /contains an instance/);
         }));
 
-      it('brings a container with its files, its settings, its MAC address and its snapshot', async () => {
+      it('imports a container with its files, settings, MAC address and snapshot', async () => {
         await muster('import ~/web.tar --storage fast');
         await assertWhole('web');
         await muster('start web');
@@ -99,7 +99,7 @@ describe('long: what LXD and Incus export', function () {
         await muster('delete web --force');
       });
 
-      it('brings one that was exported with --optimized-storage, and a subvolume within it', async () => {
+      it('imports a container exported with --optimized-storage, including a nested subvolume', async () => {
         const nested = onDisk('pool/containers/Web/rootfs/tmp/in-ner');
         await sh(`btrfs subvolume create ${nested}; echo nested >${nested}/note`);
         await old('export Web ~/streams --optimized-storage');
@@ -122,7 +122,7 @@ describe('long: what LXD and Incus export', function () {
         ['', `${kind}-plain`],
         [' --optimized-storage', `${kind}-streams`],
       ]) {
-        it(`brings a volume whose owners are shifted, and a block volume${flag}`, async () => {
+        it(`imports a volume with shifted file owners, and a block volume${flag}`, async () => {
           await old(`storage volume export tree data ~/data${flag}`);
           await muster(`volume import fast ~/data ${name}`);
           assert.equal(await describeOddFiles(await findVolume(`${name}`)), odd);
@@ -140,7 +140,7 @@ describe('long: what LXD and Incus export', function () {
         });
       }
 
-      describe('compressed', () => {
+      describe('compressed export files', () => {
         // A squashfs holds no ACLs, and neither program writes one of files that have them.
         before(async () => {
           await old('delete Web');
@@ -149,7 +149,7 @@ describe('long: what LXD and Incus export', function () {
           await old(`${snapshot} small once`);
         });
         for (const compression of kind === 'incus' ? [...compressions, 'lz4'] : compressions) {
-          it(`imports ${compression}, and nothing of it where it is damaged`, async () => {
+          it(`imports a file compressed with ${compression}, and imports nothing if the file is corrupt`, async () => {
             // Later releases of Incus than Debian's pipe the archive through lz4 themselves.
             await old(`export small ~/small --compression ${compression === 'lz4' ? 'none' : compression}`);
             if (compression === 'lz4') await sh('lz4 <small >packed; mv packed small');

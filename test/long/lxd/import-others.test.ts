@@ -66,7 +66,7 @@ describe('long: importing dumps, root file systems and disks', function () {
     await sh(`cmp root/odd/large ${(await cluster().get(storageVolumes, 'files')).status?.path ?? ''}/large`);
   });
 
-  it('leaves nothing where the member fails', async () => {
+  it('cleans up if the import fails on the member', async () => {
     await sh('tar -cf alien.tar --owner=4000000000 -C root bin');
     await fails('import ~/alien.tar', /muster: alien: .*; everything that was created has been removed/s);
   });

@@ -216,7 +216,7 @@ describe("long: other clients of LXD's API", function () {
     await run('/usr/bin/python3', await save('job.py', pylxdJob));
   });
 
-  it('pylxd does the same over HTTPS, after it has presented a token', async () => {
+  it("pylxd manages an instance's lifecycle over HTTPS, after authenticating with a token", async () => {
     const cert = fileOf('py.crt');
     const key = fileOf('py.key');
     await run(

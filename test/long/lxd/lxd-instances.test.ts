@@ -10,7 +10,7 @@ import { eventually } from '../../support/eventually.ts';
 import { applyImage, waitForState, waitUntilReady } from '../../support/workloads/instances.ts';
 
 /** The cases of LXD's test suites that no other test covers. */
-describe('long: what LXD tests of instances', function () {
+describe("long: instance cases from LXD's test suite", function () {
   this.timeout(300_000);
   const cluster = useTestCluster({ name: 'lxdcase', subnet: 122, members: 1, prepare: applyImage });
   const { attempt, muster, refused, inside } = usePrompt(cluster);
@@ -55,7 +55,7 @@ describe('long: what LXD tests of instances', function () {
     await muster('delete -f twin');
   });
 
-  it('lets a later profile win, and the instance over all', async () => {
+  it("gives later profiles precedence, and the instance's own settings precedence over all profiles", async () => {
     await muster('profile create one environment.WHO=one');
     await muster('profile copy one two');
     await muster('profile set two environment.WHO=two');
@@ -144,7 +144,7 @@ describe('long: what LXD tests of instances', function () {
     await muster('delete slow');
   });
 
-  it('runs 50 commands at once, and keeps no file open of them', async () => {
+  it('runs 50 commands concurrently, and leaks no file descriptor', async () => {
     const { pid } = await cluster().pidOf(cluster().lab.member(1));
     const countOpen = async () => (await readdir(`/proc/${pid}/fd`)).length;
     const before = await countOpen();
@@ -212,7 +212,7 @@ describe('long: what LXD tests of instances', function () {
       assert.ok(all.some(({ spec, status }) => spec.of.name === 'timed' && status?.takenAt !== undefined));
     }));
 
-  it('tells every action in an Event', async () => {
+  it('records an Event for every action', async () => {
     await muster('launch busybox told');
     for (const line of [
       'config set told limits.memory=64MiB',

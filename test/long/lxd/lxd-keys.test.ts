@@ -85,7 +85,7 @@ describe('long: the keys that LXD profiles use', function () {
     await run('muster delete --force tuned');
   });
 
-  it('gives a container what reaches into the host only after the printed grant', async () => {
+  it('applies keys that give host access only after the grant command printed in the refusal is run', async () => {
     const share = path.join(cluster().directory, "Ann's share");
     mkdirSync(share, { mode: 0o700 });
     chownSync(share, 4_000, 4_001);
@@ -188,7 +188,7 @@ describe('long: the keys that LXD profiles use', function () {
     await run('muster delete --force calls');
   });
 
-  it('passes raw.dnsmasq on only after the printed grant, and keeps serving after a mistake', async () => {
+  it('applies raw.dnsmasq only once it is granted, and keeps serving after an invalid value', async () => {
     const ask = 'muster exec asker -- nslookup -type=a printer.example';
     await run('muster launch busybox asker');
     const refusal = await refuse(

@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually.ts';
 import { findTraces, prepareMoves } from '../../support/workloads/moves.ts';
 
 /** The cases of LXD's test suites that no other test covers. */
-describe('long: what LXD tests of storage', function () {
+describe("long: storage cases from LXD's test suite", function () {
   this.timeout(300_000);
   const cluster = useTestCluster({
     name: 'lxdstor',
@@ -50,7 +50,7 @@ describe('long: what LXD tests of storage', function () {
     }
   });
 
-  it('takes a directory with lost+found, and none with anything else', async () => {
+  it('accepts a pool directory that contains only lost+found, and refuses any other content', async () => {
     await mkdir(at('disk', 'lost+found'), { recursive: true });
     await mkdir(at('used', 'letters'), { recursive: true });
     await muster('storage create disk dir source=~/disk --target n1');
@@ -65,7 +65,7 @@ describe('long: what LXD tests of storage', function () {
     assert.deepEqual(modes, [0o711, 0o711, 0o700]);
   });
 
-  it('shows the same owners to a privileged container', async () => {
+  it('shows a privileged container the same file owners on a volume as an unprivileged container', async () => {
     await patch('cluster/cluster', { hostAccess: [{ instances: ['*'], privileged: true }] });
     await muster('launch busybox mighty -c security.privileged=true');
     for (const name of ['web', 'mighty']) await muster(`volume attach fast data ${name} /srv`);

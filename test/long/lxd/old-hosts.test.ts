@@ -41,7 +41,7 @@ describe('long: LXD and Incus on the hosts of a cluster', function () {
     ['lxd', '10.200.0.1/24'],
     ['incus', '10.201.0.1/24'],
   ] as const) {
-    it(`runs containers of ${kind} on dir and btrfs beside ours, and leaves nothing`, async () => {
+    it(`runs ${kind} containers on dir and btrfs alongside Muster's containers, and cleans up`, async () => {
       const host = cluster().lab.member(1);
       const disk = path.join(cluster().lab.spec.directory, `${kind}-disk`);
       await mountBtrfs(disk);

@@ -7,7 +7,7 @@ describe('long: every pair of disruptions, in every phase of the first', functio
 
   for (const name of names) {
     const own = allPairs.filter(([first]) => first === name);
-    it(`keeps one instance and its data with any other during ${name}`, () =>
+    it(`keeps exactly one instance and its data when any other disruption occurs during ${name}`, () =>
       runPairs(
         cluster(),
         own.filter(([, , second]) => second !== 'evacuation'),

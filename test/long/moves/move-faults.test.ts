@@ -208,7 +208,7 @@ describe('long: moves that are disturbed', function () {
         await assertWhole(move.source);
       });
 
-      it('leaves nothing when it is deleted on the way', async () => {
+      it('cleans up if the instance is deleted during the move', async () => {
         await using move = await begin();
         await move.reach('Stopping');
         await move.remove();

@@ -13,7 +13,7 @@ import { runInside } from '../../support/workloads/moves.ts';
 
 const waitLimitMs = 60_000;
 
-describe('long: a tenant that gets in the way of evacuation and healing', function () {
+describe('long: an instance whose tenant obstructs evacuation and healing', function () {
   this.timeout(5 * waitLimitMs);
   const open = useTestCluster({ name: 'obstr', subnet: 223, members: 3, prepare: turnHealingOn });
   let tenant: Tenant;
@@ -53,7 +53,7 @@ describe('long: a tenant that gets in the way of evacuation and healing', functi
     await untilMember('Online');
   });
 
-  it('is killed by force-stop also while it shuts down for a move of its own', async () => {
+  it('is killed by a force-stop evacuation, even while shutting down for a move that its tenant requested', async () => {
     await launchDeaf('deaf', 3_600);
     await change('deaf', { spec: { placement: { member: 'n2' } } });
     await until('deaf', ({ state }) => state === 'Stopping');

@@ -66,7 +66,7 @@ describe('cluster: other pools, members and namespaces', function () {
     await request(null);
   });
 
-  it('imports the export of a disk that has more IDs than its spec asks for', async () => {
+  it('imports an exported disk that uses a larger UID/GID range than its spec requests', async () => {
     const file = join(directory, 'wide.tar');
     await muster('launch busybox wide --target n2 -c security.idmap.size=300000');
     await inside('wide', 'touch /high; chown 200000 /high');

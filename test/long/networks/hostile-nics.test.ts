@@ -29,7 +29,7 @@ const plain: Network['spec'] = {
 /** Nobody has allowed it this one, so that nothing of its spec is carried out. */
 const forbidden = { type: 'disk', disk: { path: '/x', source: '/etc' } };
 
-describe('long: a tenant that holds on to its NICs', function () {
+describe("long: a tenant's instance that tries to keep revoked network access", function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'hostile', subnet: 233, members: 2, prepare: applyImage });
   const nic = { network: 'fabric' };
@@ -68,7 +68,7 @@ describe('long: a tenant that holds on to its NICs', function () {
     for (const one of [mover, slipper, keeper]) await untilReaches(one, victim.address);
   });
 
-  it('does not stay on a network that it says it has left, also over a reboot', async () => {
+  it('is disconnected from a network that was removed from its spec, also across a reboot', async () => {
     const { status } = (await cluster().list(networkPorts))[0] ?? assert.fail('no port');
     const eth0 = { nic: { network: 'musterbr0', hwaddr: status?.hwaddr } };
     const hasNic = async (guest: Guest) => (await guest.runOurs('ip', 'link', 'show', 'eth0')).code === 0;
@@ -93,7 +93,7 @@ describe('long: a tenant that holds on to its NICs', function () {
     assert.equal(events, '1');
   });
 
-  it('keeps its NIC and address while a profile is missing, but no longer than the network lets it', async () => {
+  it('keeps its NIC and address while a profile is missing, but only while the network allows access', async () => {
     const metadata = { name: 'wired', namespace };
     const spec = { devices: { eth0: { type: 'nic', nic } } };
     await cluster().apply({ apiVersion: musterApiVersion, kind: 'Profile', metadata, spec });
@@ -123,7 +123,7 @@ describe('long: a tenant that holds on to its NICs', function () {
     await untilCutOff(router, '-I 10.30.0.254 10.30.0.1');
   });
 
-  it('sends nothing beyond its link in a family that its network has no subnet of', async () => {
+  it('cannot send off-link traffic in an IP family for which its network has no subnet', async () => {
     const onHost = async (script: string) =>
       (await cluster().onHost(cluster().lab.member(1), ['sh', '-ec', script])).stdout;
     const count = (hook: string) =>

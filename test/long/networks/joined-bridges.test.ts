@@ -16,7 +16,7 @@ describe('long: bridges that span the members', function () {
   this.timeout(30 * 60_000);
   const cluster = useTestCluster({ name: 'fabric', subnet: 162, members: 2, prepare: applyImage });
 
-  it('leave the hosts as they were, after a hundred of each mode have come and gone under kills of musterd', async () => {
+  it('leave no state on the hosts after 100 of each mode are created and deleted while musterd is killed', async () => {
     const before = await describeHosts(cluster());
     const some = (['standard', 'vxlan', 'fan', 'external'] as const).flatMap((mode, kind) =>
       Array.from({ length: each }, (_, index) => {

@@ -143,7 +143,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
     for (const player of players) await enterPlayer(player);
   });
 
-  describe('the table', () => {
+  describe('the matrix of allowed and denied connections', () => {
     describeAclCases(
       () => ({
         apply,
@@ -154,7 +154,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
     );
   });
 
-  describe('day by day', () => {
+  describe('routine ACL and forward operations', () => {
     it('makes rules by the command line, and traces what they do', async () => {
       await muster('network address-set create office 198.51.100.0/24 -n shop');
       await muster('network acl create db -l app=db -n shop');
@@ -256,7 +256,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       }
     });
 
-    it('spreads a forward over targets on two members, and gives its address to nobody else', async () => {
+    it('balances a forward across targets on two members, and reserves its listen address exclusively', async () => {
       await muster(`network forward create www shared ${listen} web app=cache -p 443:80 -n shop`);
       for (const want of [new RegExp(`^web ${outside.ipv4}$`), /^cache/])
         await until('outside', listen, 443, want);

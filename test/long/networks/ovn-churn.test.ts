@@ -19,7 +19,7 @@ import { buildList } from '../../support/workloads/instances.ts';
 const rounds = 10;
 const atOnce = 10;
 
-describe('long: OVN leaves nothing behind', function () {
+describe('long: cleanup of OVN resources', function () {
   this.timeout(900_000);
   const cluster = useOvnCluster({ name: 'ovnkill', subnet: 174, members: 3 });
   const members = () => [1, 2, 3].map((index) => cluster().lab.member(index));
@@ -119,7 +119,7 @@ describe('long: OVN leaves nothing behind', function () {
     await untilAsBefore(read, before);
   });
 
-  it('removes all of OVN with the last network, also where musterd is killed over it', async () => {
+  it('removes all of OVN with the last network, even if musterd is killed during the removal', async () => {
     await remove('network/stays');
     await eventually('the end of OVN', 60_000, async () =>
       assert.equal((await cluster().get(clusters, 'cluster')).status?.ovn, undefined),

@@ -13,7 +13,7 @@ import {
 } from '../../support/clusters/ovn-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 
-describe('long: an OVN that another user runs', function () {
+describe('long: an externally managed OVN', function () {
   this.timeout(240_000);
   const cluster = useOvnCluster({ name: 'ovnext', subnet: 175, members: 2 });
   const file = (name: string): string => path.join(cluster().directory, 'theirs', name);

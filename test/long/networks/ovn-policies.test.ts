@@ -114,7 +114,7 @@ describe('long: ACLs and forwards on OVN', function () {
     }
   }
 
-  describe('the table', () => {
+  describe('the matrix of allowed and denied connections', () => {
     describeAclCases(() => ({
       apply,
       probe: ({ from, to, port, protocol }, address) =>
@@ -122,7 +122,7 @@ describe('long: ACLs and forwards on OVN', function () {
     }));
   });
 
-  describe('beyond the table', () => {
+  describe('special cases of OVN ACLs and forwards', () => {
     const app = (name: string) => ({ instanceSelector: { matchLabels: { app: name } } });
     const forward = (name: string, spec: Omit<NetworkForwardSpec, 'network'>) =>
       cluster().apply(buildForward(`shop/${name}`, { network: 'stage', ...spec }));
@@ -149,7 +149,7 @@ describe('long: ACLs and forwards on OVN', function () {
         );
       });
 
-    it('sends a port to its own target, and the other ports to the usual one', async () => {
+    it('forwards a listed port to its own target, and other ports to the default target', async () => {
       await apply({ acls: [] });
       const ports = [{ port: 443, targetPort: 80, targetAddress: cast.db.ipv4 }];
       await forward('split', {

@@ -193,7 +193,7 @@ describe('long: networks of type ovn on three members', function () {
     });
   });
 
-  describe('beyond it', () => {
+  describe('traffic that leaves an OVN network', () => {
     it('applies SNAT to outbound traffic, with the address of its router', async () => {
       const { ipv4Address, ipv6Address } = (await wayOf('fabric')) ?? {};
       const counted = [
@@ -261,7 +261,7 @@ describe('long: networks of type ovn on three members', function () {
       await untilReaches('red/a', b, false);
     });
 
-    it('lets no instance send into a tunnel', async () => {
+    it('prevents instances from injecting packets into a tunnel', async () => {
       const { lab } = cluster();
       const count = (port: number) => `udp dport ${port} udp length 13 counter`;
       const chain = `type filter hook ingress device eth0 priority 0; ${count(6080)}; ${count(6081)};`;
@@ -277,7 +277,7 @@ describe('long: networks of type ovn on three members', function () {
       });
     });
 
-    it('takes as gateways those that have the role and a link', async () => {
+    it('selects as gateways the members that have the chassis role and an uplink', async () => {
       assert.match(JSON.stringify((await cluster().get(networks, 'world')).status), /used by network fabric/);
       const untilGateways = (want: readonly string[]) =>
         eventually(`gateways ${want.join()}`, 30_000, async () =>
@@ -294,7 +294,7 @@ describe('long: networks of type ovn on three members', function () {
     });
   });
 
-  describe('its databases', () => {
+  describe('the OVN databases', () => {
     it("accept no certificate of the cluster's CA, and have backups", async () => {
       const member = cluster().lab.member(1);
       const ask = (key: string, cert: string) =>
@@ -322,7 +322,7 @@ describe('long: networks of type ovn on three members', function () {
       );
     });
 
-    it('take changes when their leader is killed', async () => {
+    it('accept writes after their leader is killed', async () => {
       const leader = await findLeader('northbound');
       // Stopped, since its member would start it again.
       const pid = await pidOf(leader, 'northbound');
@@ -338,7 +338,7 @@ describe('long: networks of type ovn on three members', function () {
       await waitForDatabases(cluster(), 3);
     });
 
-    it('get the schema of the installed OVN where theirs is older, after a copy', async () => {
+    it('are backed up and then upgraded if their schema is older than that of the installed OVN', async () => {
       const { directory, lab } = cluster();
       const member = lab.member(2);
       const client = (verb: string, last: string) =>

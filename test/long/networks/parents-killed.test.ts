@@ -33,7 +33,7 @@ const devices = {
 describe('long: networks on a parent, under kills of the agent', function () {
   this.timeout(30 * 60_000);
 
-  it('leave the host as it was, after a hundred of each type have come and gone', async () => {
+  it('leave no state on the host after 100 networks of each type are created and deleted', async () => {
     const [host, far] = await Promise.all([createTestHost('churn'), createTestHost('far')]);
     using _ = { [Symbol.dispose]: () => [host, far].forEach((one) => one.dispose()) };
     const run = (script: string): string => host.run('sh', '-ec', script);

@@ -7,7 +7,7 @@ import { describeKilledSteps } from '../../support/contracts/killed-steps-contra
 import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
 
-describe('long: storage drivers that are cut off', function () {
+describe('long: storage drivers killed during an operation', function () {
   // A transfer is cut some hundred times.
   this.timeout(10 * 60_000);
   let test: TestHost;

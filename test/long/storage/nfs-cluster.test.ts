@@ -79,7 +79,7 @@ describe('long: three members on an NFS server', function () {
     await placeOn(null);
   });
 
-  it('heals it with its last synced write when its member loses power', async () => {
+  it('fails a container over with its last synced write when its member loses power', async () => {
     await cluster().kubectl(['cordon', 'n1']);
     await write('last');
     const init = await identifyProcess((await cluster().get(instances, 'web')).status?.pid ?? 0);
@@ -98,7 +98,7 @@ describe('long: three members on an NFS server', function () {
     assert.deepEqual(await listDisks(), before);
   });
 
-  it('shuts out a member whose musterd hangs while it still reaches the server', async () => {
+  it('fences a member whose musterd hangs while it still reaches the NFS server', async () => {
     await eventually('three voters', healingWaitMs, async () => {
       const all = await cluster().list(members);
       assert(all.every(({ status }) => status?.databaseRole === 'voter' && status.state === 'Online'));
@@ -119,7 +119,7 @@ describe('long: three members on an NFS server', function () {
     await assertHolds('healed');
   });
 
-  it('restores its snapshot on the new member', async () => {
+  it("restores a container's snapshot on the member that it failed over to", async () => {
     await muster('restore web early');
     assert.equal(await inside('web', 'cat /note'), 'early');
   });

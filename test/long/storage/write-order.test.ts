@@ -11,7 +11,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
 
   describe('on NFS', () => {
     const cluster = useNfsCluster(['nas'], { name: 'ordnfs', subnet: 113, members: 1, prepare: applyImage });
-    it('of a container', () =>
+    it('preserves the write order across two disks of a container', () =>
       checkWriteOrder((words) => runMuster(cluster(), words), {
         name: 'web',
         init: 'busybox',
@@ -26,7 +26,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
       { name: 'ordceph', subnet: 114, members: 1, prepare: applyImage },
     );
     for (const pool of ['rbd', 'cephfs'])
-      it(`of a container with a volume on ${pool}`, () =>
+      it(`preserves the write order across the disks of a container with a volume on ${pool}`, () =>
         checkWriteOrder((words) => runMuster(cluster(), words), {
           name: pool,
           init: 'busybox',
@@ -37,7 +37,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
 
   describe('in a dir pool', () => {
     const cluster = useTestCluster({ name: 'ordvm', subnet: 115, members: 1, prepare: importMachineImage });
-    it('of a VM', () =>
+    it('preserves the write order across two disks of a VM', () =>
       checkWriteOrder((words) => runMuster(cluster(), words), {
         name: 'vm',
         init: '--vm -c limits.memory=256MiB guest',

@@ -82,7 +82,7 @@ describe('long: muster cluster upgrade, on hosts with systemd', function () {
     assert.deepEqual(await readVersions(), ['1 installed', '1 installed', '1 installed']);
   });
 
-  it('upgrades and reboots the first, and pauses at the one whose update fails', async () => {
+  it('upgrades and reboots the first member, and pauses at a member whose update fails', async () => {
     const { code, stderr } = await n1.try('muster cluster upgrade --yes', { timeoutMs: 600_000 });
     assert.equal(code, 1, stderr);
     assert.match(

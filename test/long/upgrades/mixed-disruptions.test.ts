@@ -63,7 +63,7 @@ describe('long: disruptions during an upgrade from 0.3.0', function () {
 
   it('completes a move to an old member while a third one is upgraded', () => upgradeDuringMove(1));
 
-  it('has one disruption at a time under a new leader, and stores nothing that the old member would leave behind', async () => {
+  it('serializes disruptions under an upgraded leader, and stores no state that an old member cannot clear', async () => {
     const { leader } = await findLeader(cluster());
     if (leader.name === 'n2') {
       await stopMember(leader);
@@ -84,7 +84,7 @@ describe('long: disruptions during an upgrade from 0.3.0', function () {
     await subject.removeAll();
   });
 
-  it('completes a move whose target is upgraded, and then has claims', async () => {
+  it('completes a move whose target is upgraded, and uses disruption claims afterwards', async () => {
     await upgradeDuringMove(2);
     await eventually('level 5', 60_000, async () =>
       assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 5),

@@ -25,7 +25,7 @@ import { eventually } from '../../support/eventually.ts';
 const target = { suite: 'trixie', architecture: 'amd64' };
 const waitMs = 120_000;
 
-describe('long: three members go from the package of the release before to this one', function () {
+describe("long: upgrading three members from the previous release's package", function () {
   this.timeout(30 * 60_000);
   this.bail(true); // each goes on where the one before it ended
   const lab = new BareHosts('upgrade', 231);

@@ -152,7 +152,7 @@ describe('long: a cloud image of Debian, from "muster launch"', function () {
     assert.match((await Promise.all(disks.trim().split('\n').map(read))).join(), /cached/);
   });
 
-  it('tells its addresses and shuts down with qemu-guest-agent alone', async () => {
+  it('reports its addresses and shuts down using only qemu-guest-agent', async () => {
     await sh('echo HandlePowerKey=ignore >>/etc/systemd/logind.conf; systemctl restart systemd-logind');
     await sh(
       "systemd-run --on-active=1 --timer-property=AccuracySec=1 sh -c 'systemctl stop muster-guest; ip address add 192.0.2.7/32 dev enp5s0'",

@@ -44,7 +44,7 @@ describe('long: a hostile tenant with virtual machines', function () {
 
   before(() => muster('launch guest vm --vm --target n1 -c limits.memory=256MiB'));
 
-  it('frees none of its quota by lowering the memory of a VM that keeps it', async () => {
+  it('cannot free quota by lowering the memory limit of a VM that still holds the memory', async () => {
     await cluster().kubectl(['create', 'quota', 'team', '--hard=memory=256Mi']);
     await vm.patch({ resources: { memory: '64MiB' } });
     await vm.untilTold(/takes effect at the next start: memory/);
@@ -53,7 +53,7 @@ describe('long: a hostile tenant with virtual machines', function () {
       .finally(() => cluster().kubectl(['delete', 'quota', 'team']));
   });
 
-  it('has no pipe of its image or volume read in the place of a file', async () => {
+  it('cannot make the host read a FIFO in place of a file in its image or volume', async () => {
     const script = `cd "$1"; mkdir rootfs; mkfifo rootfs/uefi.vars.new rootfs/memory; touch rootfs/root.img
 echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml rootfs`;
     await runCommand('sh', ['-ec', script, 'pack', cluster().directory]);
@@ -78,7 +78,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
     assert.deepEqual(await readdir(fileOf('linked'), { recursive: true }), ['logs', `logs/${name}`]);
   });
 
-  describe('and an agent of its own', () => {
+  describe('with a malicious guest agent', () => {
     const askWho = async () => assert.equal(await muster('exec vm -- /who'), 'hostile');
 
     before(async () => {
@@ -88,7 +88,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
       await eventually('its answer', 60_000, askWho);
     });
 
-    it('writes nothing beside the directory that a user pulls', async () => {
+    it('cannot write outside the directory that a user pulls', async () => {
       await mkdir(fileOf('home'));
       const said = await muster(`file pull -r vm/var/log ${fileOf('home')}`).catch(String);
       assert.deepEqual(await readdir(fileOf('home')), []);
@@ -101,7 +101,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
       await askWho();
     });
 
-    it("uses few of musterd's resources with a flood", async () => {
+    it("cannot exhaust musterd's resources by flooding it", async () => {
       const { pid } = await cluster().pidOf(cluster().lab.member(1));
       const readCpuMs = async () =>
         Number.parseInt(await readFile(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1e6;
@@ -112,7 +112,7 @@ echo 'architecture: x86_64' >metadata.yaml; tar -cf pipes.tar metadata.yaml root
     });
   });
 
-  describe('and a live move that never ends', () => {
+  describe('with a live move that never completes', () => {
     it('does not hold up an evacuation that stops instances', async () => {
       await vm.patch({
         resources: { memory: '256MiB' },

@@ -76,7 +76,7 @@ describe(`long: two emulated Debian hosts (${suite}) with Linux's NFS client, wh
     await assertHealed(older, epochs, 'first');
   });
 
-  it('takes that host back, which has lost its unsynced writes and starts nothing', async () => {
+  it('readmits the host that lost power, which has lost its unsynced writes and starts no instance', async () => {
     await newer.powerOn();
     await newer.connect(describeHub(cluster().lab.spec));
     assert.equal(await newer.run('cat synced unsynced || :'), 'synced\n');

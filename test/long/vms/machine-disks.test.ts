@@ -102,7 +102,7 @@ describe('long: disks, directories and ports of virtual machines', function () {
     await muster('delete box --force');
   });
 
-  it('runs virtiofsd without rights, files or network of the host', async () => {
+  it("runs virtiofsd unprivileged, without access to the host's files or network", async () => {
     const pid = await findServer();
     assert.match(
       await readFile(`/proc/${pid}/status`, 'utf8'),
@@ -142,7 +142,7 @@ describe('long: disks, directories and ports of virtual machines', function () {
     await vm.untilTrue('[ ! -e /dev/sdc -a ! -e /dev/sr2 ]');
   });
 
-  it('follows no link in place of a disk or on the way to a directory', async () => {
+  it('follows no symlink in place of a disk or in the path of a directory', async () => {
     const disk = `${await directoryOf('copy')}/root.img`;
     await rm(disk);
     await symlink(fileOf('granted/open/secret'), disk);
@@ -249,7 +249,7 @@ describe('long: disks, directories and ports of virtual machines', function () {
     assert.deepEqual(await listProcesses(), before);
   });
 
-  it('mounts a directory that came later again after a reboot of its own', async () => {
+  it('remounts a hotplugged directory after the guest reboots itself', async () => {
     await share('late', { source: fileOf('granted/open') });
     await vm.untilTrue('grep public /late/word');
     await vm.sh('touch /run/old; reboot').catch(() => undefined); // the agent may end before it answers
@@ -283,7 +283,7 @@ describe('long: disks, directories and ports of virtual machines', function () {
     await untilLogs('blank', /installer sees \d+ 0 1048576 sda/);
   });
 
-  it('boots it from a SATA drive as Windows', async () => {
+  it('boots an ISO image from a SATA drive if the VM is configured as Windows', async () => {
     await muster('config set blank hardware.os=Windows');
     await muster('restart blank --force --no-wait');
     await untilLogs('blank', /starting Boot.*Sata\(0x0[^]*installer sees/);

@@ -54,7 +54,7 @@ describe('long: a virtual machine keeps its memory', function () {
     );
   });
 
-  it('keeps its memory over a stateful stop, and waits rather than lose it', async () => {
+  it('keeps its memory across a stateful stop, and delays the start rather than discard the saved memory', async () => {
     await muster('stop vm --stateful');
     await patch({ running: true, resources: { cpus: 1 } });
     await untilTold(/differ from those that it ran with/);
@@ -115,7 +115,7 @@ describe('long: a virtual machine keeps its memory', function () {
     });
   }
 
-  it('keeps its CPU model, while no VM boots with one that its member lacks', async () => {
+  it('keeps its CPU model, and no VM boots with a CPU model that its member does not support', async () => {
     await muster('stop vm --stateful');
     const spec = { cpuBaselines: [{ model: 'KnightsMill' }] };
     await cluster().kubectl(['patch', 'cluster/cluster', '--type=merge', '-p', JSON.stringify({ spec })]);

@@ -16,7 +16,7 @@ const listHardware = `cd /sys
 grep . bus/pci/devices/*/modalias bus/virtio/devices/*/features class/virtio-ports/*/name block/vda/size
 ls bus/acpi/devices; for disk in block/*; do readlink $disk; done`;
 
-describe('long: a VM of 0.2.0', function () {
+describe('long: a VM created by release 0.2.0', function () {
   this.timeout(4 * bootMs);
   this.bail(true); // the member begins as 0.2.0, and is then upgraded
   let previous: string | undefined;
@@ -89,7 +89,7 @@ describe('long: a VM of 0.2.0', function () {
     await muster('stop old');
   });
 
-  it('has the same hardware as a copy, and after an export', async () => {
+  it('keeps its virtual hardware when it is copied or exported', async () => {
     const file = path.join(cluster().directory, 'old.tar');
     await muster('copy old twin', `export old ${file} --instance-only`, `import ${file} back`);
     for (const name of ['twin', 'back']) {
@@ -99,7 +99,7 @@ describe('long: a VM of 0.2.0', function () {
     }
   });
 
-  it('gets version 2 on request', async () => {
+  it('is upgraded to virtual hardware version 2 on request', async () => {
     await muster('config set old hardware.version=2', 'start old');
     assert.match(await inside('old', 'cat /proc/mounts'), /^\/dev\/sda2 \/ /m);
   });

@@ -62,7 +62,7 @@ describe('long: virtual machines, booted again and again', function () {
     assert.equal(await vm.sh('md5sum /root/random'), sum);
   });
 
-  it('starts one again whose QEMU was killed, and knows its address without an agent', async () => {
+  it('restarts a VM whose QEMU was killed, and reports its address without a guest agent', async () => {
     await vm.sh('echo kept >/root/word; sync');
     await muster(`export vm ${fileOf('vm.tar')}`);
     await vm.sh('sed -i /start-agent/d /etc/init.d/rcS; sync');

@@ -15,7 +15,7 @@ import { eventually } from '../../support/eventually.ts';
 import { describeOvf } from '../../support/images/describe-ovf.ts';
 import { bootMs } from '../../support/workloads/machines.ts';
 
-describe('long: the tiny guest', function () {
+describe('long: a minimal test VM', function () {
   this.timeout(2 * bootMs);
   const cluster = useTestCluster({ name: 'tiny', subnet: 248, members: 2 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
@@ -102,7 +102,7 @@ describe('long: the tiny guest', function () {
     await assert.rejects(muster(`import ${file('more.ova')} more`), /volume "more-disk2" already exists/);
   });
 
-  it('takes a raw further disk without a partition table, unless it has another size than declared', async () => {
+  it('accepts an additional raw disk without a partition table, unless its size differs from the declared size', async () => {
     await writeFile(file('raw.ovf'), describeOvf({ dataDisks: [{ file: 'ovf:href="data.raw"', mib: 3 }] }));
     await sh('tar -cf raw.ova raw.ovf disk.vmdk data.raw');
     await muster(`import ${file('raw.ova')} raw`);

@@ -47,7 +47,7 @@ describe('linearizability: histories of a simulated object', () => {
     );
   });
 
-  it('refuses a read, after everything else, of what a later acknowledged write replaced', () => {
+  it('rejects a final read that returns a value overwritten by an acknowledged write', () => {
     fc.assert(
       fc.property(planned, fc.nat(), (plan, seed) => {
         const { operations, end, replaced } = simulate(plan, seed);
@@ -60,7 +60,7 @@ describe('linearizability: histories of a simulated object', () => {
     );
   });
 
-  it('refuses two replacements of one revision', () => {
+  it('rejects a history in which two updates of the same revision both succeed', () => {
     const operations = [
       buildOperation({ kind: 'create', id: 'a' }, { kind: 'written', revision: 1 }, 0, 1),
       buildOperation({ kind: 'replace', id: 'b', expected: 1 }, { kind: 'written', revision: 2 }, 2, 5),
@@ -69,7 +69,7 @@ describe('linearizability: histories of a simulated object', () => {
     assert.equal(checkHistory(objectModel, operations).kind, 'violation');
   });
 
-  it('refuses a lost acknowledged write, even when an unknown one is in flight', () => {
+  it('rejects a lost acknowledged write, even while a write with an unknown outcome is in flight', () => {
     const operations = [
       buildOperation({ kind: 'create', id: 'a' }, { kind: 'written', revision: 1 }, 0, 1),
       buildOperation({ kind: 'update', id: 'b' }, undefined, 2, Infinity),

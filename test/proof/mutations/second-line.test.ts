@@ -11,7 +11,7 @@ const preload = path.join(import.meta.dirname, 'preload.ts');
 const limitMs = 60_000;
 
 /** What clients cannot tell from the line before it has a test that looks at it alone, and that test is tried here. */
-describe('mutations of the second line', function () {
+describe('mutation tests of the second line of defence', function () {
   this.timeout(2 * limitMs);
   for (const line of secondLines) {
     it(`finds that ${line.name}`, async () => {

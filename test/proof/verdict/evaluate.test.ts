@@ -118,7 +118,7 @@ const rows: readonly Row[] = [
   },
 ];
 
-describe('verdict', () => {
+describe('the consistency verdict on a recorded history', () => {
   for (const { name, steps, items, want } of rows) {
     it(`${want.length === 0 ? 'accepts' : `finds (${want.join(', ')})`} ${name}`, async () => {
       const violations = evaluate(await record(steps), [watch(...items)]);

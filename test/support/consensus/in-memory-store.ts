@@ -80,7 +80,12 @@ export class InMemoryStore implements WritableStore {
     this.#transactions += 1;
     const draft = startPendingBatch(this.#state.revision);
     const read = (key: string): StoredEntry | undefined => this.#state.get(key);
-    const { result, write } = evaluateTransaction(transaction, `transaction-${this.#transactions}`, draft, read);
+    const { result, write } = evaluateTransaction(
+      transaction,
+      `transaction-${this.#transactions}`,
+      draft,
+      read,
+    );
     if (write !== undefined) this.#state.apply([write]);
     return result;
   }

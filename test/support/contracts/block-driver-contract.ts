@@ -41,7 +41,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       };
     }
 
-    it('holds no more than its size, and grows, in use where the kernel allows that', async () => {
+    it("enforces a volume's size, and grows it, online if the kernel supports that", async () => {
       await apply({
         action: 'createVolume',
         volume: { name, from: { kind: 'nothing' }, sizeBytes: 32 * mib },
@@ -58,7 +58,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       assert.equal(await fill(40), '');
     });
 
-    it('neither shrinks, restores, detaches nor deletes what is used', async () => {
+    it('refuses to shrink, restore, detach or delete a volume that is in use', async () => {
       using _ = await use();
       for (const step of [
         { action: 'limitVolume', name, sizeBytes: 64 * mib },
@@ -108,7 +108,7 @@ export function describeBlockDriver(title: string, open: () => TransferEnd): voi
       assert.equal(await fill(290), '');
     });
 
-    it('gets no larger than was asked for, whatever disk an image has brought', async () => {
+    it("never makes a volume larger than requested, whatever the size of the image's disk", async () => {
       const measure = 'stat -f -c %b .';
       const blocks = await run(`rm large; truncate -s 600M root.img; ${measure}`);
       await assert.rejects(

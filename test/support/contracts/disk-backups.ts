@@ -29,7 +29,10 @@ export async function openDiskBackups() {
   function saveOpened(snapshot: ChangeTrackedSnapshot, schedule = 'hourly') {
     const disk = { snapshot, pool: 'pool', volume: 'volume', file: 'disk.pieces', metadata: Buffer.alloc(0) };
     const warn = (warning: DiskWarning) => void warnings.push(warning);
-    return saveDiskIncrementally({ ...disk, label: { id: 'id', schedule }, repository, workDirectory, warn }, work);
+    return saveDiskIncrementally(
+      { ...disk, label: { id: 'id', schedule }, repository, workDirectory, warn },
+      work,
+    );
   }
 
   return {

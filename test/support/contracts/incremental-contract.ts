@@ -56,7 +56,12 @@ function openSource({ driver, pool }: TransferEnd, snapshot?: string) {
 }
 
 /** Returns the bytes that were sent. */
-async function transfer(from: TransferEnd, to: TransferEnd, how: Partial<ReceiveVolumeRequest>, snapshot?: string) {
+async function transfer(
+  from: TransferEnd,
+  to: TransferEnd,
+  how: Partial<ReceiveVolumeRequest>,
+  snapshot?: string,
+) {
   const { source, seen } = openSource(from, snapshot);
   const offer = { ...(await readOffer(source, signal)), snapshots: [] };
   const reception = { volume: sent, tag: 'test', isChanging: false, ...how, source, offer };
@@ -140,9 +145,13 @@ function describeBackups(here: () => TransferEnd, there: () => TransferEnd, roun
 }
 
 function describeTransfers(here: () => TransferEnd, there: () => TransferEnd, rounds: number): void {
-  it('starts each standby copy, the move to it and the way back from the nearest copy', async () => {
+  it('transfers incrementally for each standby sync, the move to the standby member and the move back', async () => {
     const random = createRandom(seed);
-    const check = async (from: TransferEnd, to: TransferEnd, how: Partial<ReceiveVolumeRequest>): Promise<void> => {
+    const check = async (
+      from: TransferEnd,
+      to: TransferEnd,
+      how: Partial<ReceiveVolumeRequest>,
+    ): Promise<void> => {
       // rsync finds no renamed file.
       const edits = drawEdits(random, 7).replace(/^mv large.*/m, ':');
       await runInVolume(from, sent, edits);

@@ -78,12 +78,12 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await assert.rejects(apply({ action: 'define', spec: older }), (error) => isHostError(error, 'Busy'));
     });
 
-    it('refuses a definition of another instance of the name', async () => {
+    it('refuses the definition of a different instance with the same name', async () => {
       const other = { ...open().spec, uid: 'another' };
       await assert.rejects(apply({ action: 'define', spec: other }), (error) => isHostError(error, 'InUse'));
     });
 
-    it('opens no session in what does not run, or is not there', async () => {
+    it('opens no session in a stopped or missing instance', async () => {
       const { driver, spec } = open();
       await assert.rejects(driver.open(spec.name, runs('true'), signal), (error) =>
         isHostError(error, 'Busy'),
@@ -102,7 +102,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       assert.deepEqual([second?.pid, second?.startedAtMs], [first?.pid, first?.startedAtMs]);
     });
 
-    it('runs programs in it, each with its own streams', async () => {
+    it('runs programs in the instance, each with its own streams', async () => {
       const { driver, spec } = open();
       const answer = async (...words: readonly string[]) => {
         const session = await driver.open(spec.name, runs(...words), signal);
@@ -153,7 +153,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       second.abort();
     });
 
-    it('is taken over as it is after a restart', async () => {
+    it('finds the instance unchanged after a restart of the driver', async () => {
       const before = await observe();
       const driver = await open().reopen();
       assert.deepEqual(await driver.observe(open().spec.name, signal), before);
@@ -200,7 +200,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       assert.equal((await observeRunning()).pid, pid);
     });
 
-    it('freezes it and thaws it', async () => {
+    it('freezes and unfreezes the instance', async () => {
       const { pid } = await observeRunning();
       for (const [action, isFrozen] of [
         ['freeze', true],
@@ -234,7 +234,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       assert.equal(await session.ended, 0);
     });
 
-    it('refuses to delete what runs', async () => {
+    it('refuses to delete a running instance', async () => {
       await assert.rejects(act('delete'), (error) => isHostError(error, 'InUse'));
     });
 
@@ -256,7 +256,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       assert.deepEqual([stopped?.stopRequestedAtMs, stopped?.startedAtMs === undefined], [undefined, false]);
     });
 
-    it('shuts it down when it is asked, also when it is frozen', async () => {
+    it('shuts the instance down on request, even if it is frozen', async () => {
       await act('start');
       await act('freeze');
       await act('requestStop');
@@ -264,7 +264,7 @@ export function describeInstanceDriver(name: string, open: () => InstanceWorld):
       await untilStopped();
     });
 
-    it('kills it, also when it is frozen', async () => {
+    it('kills the instance, even if it is frozen', async () => {
       await act('start');
       assert.equal((await observe())?.stopRequestedAtMs, undefined);
       await act('freeze');

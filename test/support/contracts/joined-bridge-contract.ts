@@ -36,7 +36,11 @@ export function describeJoinedBridge(
 
     async function keepOn(count: number): Promise<void> {
       const listMembers = () => members.slice(0, count).map(({ name }) => buildMember(name));
-      await runStep(tunnelMeshStep, network, { claims: new AllocationRegistry(), listMembers, listInstanceAddresses: () => [] });
+      await runStep(tunnelMeshStep, network, {
+        claims: new AllocationRegistry(),
+        listMembers,
+        listInstanceAddresses: () => [],
+      });
       for (const host of lab.hosts.slice(0, count)) await host.keep(network);
     }
     const untilReaches = (from: string, to: string) =>
@@ -82,7 +86,7 @@ export function describeJoinedBridge(
       assert.deepEqual([...new Set(answers)], [network.status.nodes?.[1]?.hwaddr]);
     });
 
-    it('lets a member reach the cards of the others', () => untilReaches('m1', '10.9.0.13'));
+    it('lets a member reach the instance NICs on other members', () => untilReaches('m1', '10.9.0.13'));
 
     it('removes the tunnel to a member that has left, and leaves nothing after the deletion', async () => {
       await keepOn(2);

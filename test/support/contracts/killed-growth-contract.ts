@@ -6,7 +6,7 @@ const stepBytes = 4 * 1024 ** 3;
 
 /** Of a pool in a file, which does not exist yet. No growth can be undone, so each cut has a larger size. */
 export function describeKilledGrowth(name: string, open: () => KilledWorld): void {
-  describe(`${name} in a file`, () => {
+  describe(`a ${name} pool backed by a loop file`, () => {
     it('grows in use, also with musterd or the tool killed at each step', async () => {
       const member = new KilledMember(open());
       using _ = { [Symbol.dispose]: () => member.bury() };

@@ -5,7 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { backupHeaderFormats, type BackupHeader } from '../../../src/backup/backup-index.ts';
 import type { BackupStore, BucketAccess } from '../../../src/backup/backup-store.ts';
 import { nameBackup } from '../../../src/backup/catalog.ts';
-import { lockBackups, requireVersionedStore, type LockRequest } from '../../../src/backup/lock/lock-backups.ts';
+import {
+  lockBackups,
+  requireVersionedStore,
+  type LockRequest,
+} from '../../../src/backup/lock/lock-backups.ts';
 import { listBackupsIncludingLocked, findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
 import { openBackupAtDestination } from '../../../src/backup/open-backup-destination.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
@@ -19,7 +23,11 @@ const dayMs = 86_400_000;
 const report = () => Promise.resolve();
 
 /** Writes a backup whose store is `content`, and removes the schedule's others. */
-export async function writeBackup(backupStore: BackupStore, content: string, own: Partial<BackupHeader> = {}) {
+export async function writeBackup(
+  backupStore: BackupStore,
+  content: string,
+  own: Partial<BackupHeader> = {},
+) {
   const label: BackupHeader = {
     id: nameBackup('offsite', Date.now()),
     startedAt: new Date().toISOString(),
@@ -48,7 +56,11 @@ export async function writeBackup(backupStore: BackupStore, content: string, own
 }
 
 /** Also returns the paths whose locks were set. */
-export async function lockBackup(backupStore: BackupStore, label: BackupHeader, own: Partial<LockRequest> = {}) {
+export async function lockBackup(
+  backupStore: BackupStore,
+  label: BackupHeader,
+  own: Partial<LockRequest> = {},
+) {
   const paths: string[] = [];
   const versions = requireVersionedStore(backupStore);
   const lock: typeof versions.lock = (version, ...rest) => {
@@ -139,7 +151,7 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
     assert.equal((await lockBackup(backupStore, label)).lockedUntil, lockedUntil);
   });
 
-  it('reads the first backup of an ID, after a false one was locked under that ID', async () => {
+  it('reads the original backup after a forged backup was locked under the same ID', async () => {
     const { place, access, backupStore } = await open('replaced');
     const label = await writeBackup(backupStore, 'genuine', { format: backupHeaderFormats.Full });
     await lockBackup(backupStore, label);
@@ -147,7 +159,9 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
     await delay(1_000);
     await lockBackup(backupStore, await writeBackup(backupStore, 'false', label), { lockDays: 2 });
     assert.equal(await readBackup(backupStore, label), 'genuine');
-    const { backups, suspicion } = await listBackupsIncludingLocked(backupStore, signal, (line) => assert.fail(line));
+    const { backups, suspicion } = await listBackupsIncludingLocked(backupStore, signal, (line) =>
+      assert.fail(line),
+    );
     assert.deepEqual(
       backups.map(({ sizeBytes }) => sizeBytes),
       ['genuine'.length],

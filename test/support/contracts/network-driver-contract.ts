@@ -37,7 +37,7 @@ export function describeNetworkDriver(name: string, open: () => NetworkWorld): v
       assert.deepEqual(await look(), []);
     });
 
-    it('is found as it is after a restart', async () => {
+    it('finds the network unchanged after a restart of the driver', async () => {
       assert.deepEqual(await look(open().reopen()), []);
     });
 

@@ -136,7 +136,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       await remove(other);
     });
 
-    it('becomes a file in a pool of directories, in two passes', async () => {
+    it('is converted to a file when it is transferred to a dir pool in two passes', async () => {
       await use(name, 'write -P 5 4M 1M');
       await receive(openFiles(), name, sourceOf(open(), name), { isChanging: true });
       await use(name, 'write -z 4M 512k', 'write -P 6 6M 4k');
@@ -146,7 +146,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       assert.equal(await runInVolume(openFiles(), name, 'cat uefi.vars; ls ..'), 'first\nrootfs\n');
     });
 
-    it('comes back raw with its snapshot, from a release that does not announce its size', async () => {
+    it('is received as a raw disk with its snapshot, from a release that does not send the disk size', async () => {
       await receive(open(), other, sourceOf(openFiles(), name), { disk }, { fileBytes: undefined });
       assert.deepEqual(
         [await isRaw(other), await use(other, 'read -P 6 6M 4k', 'read -P 2 11M 1M')],
@@ -160,7 +160,7 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       await remove(other);
     });
 
-    it('takes a snapshot of another cluster, but none that is larger than itself', async () => {
+    it('receives a snapshot from another cluster, unless the snapshot is larger than the disk', async () => {
       const source: VolumeSource = (call, ...rest) =>
         sourceOf(openFiles(), name)(toSnapshotCall(call, 'first'), ...rest);
       const foreign = { volume: name, snapshot: 'foreign' };

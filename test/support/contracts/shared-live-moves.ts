@@ -106,7 +106,7 @@ export function testSharedLiveMoves(
     await assertAloneOn(source.name);
   });
 
-  it('takes a snapshot of its volume that is requested in the copy of the memory on the target', async () => {
+  it('takes a volume snapshot on the target if it was requested during the memory transfer', async () => {
     const { target } = await findSides();
     await moveUntil(target, momentNamed('the copy of the memory'));
     await muster('volume snapshot shared data during');
@@ -117,7 +117,7 @@ export function testSharedLiveMoves(
 
   for (const moment of moments.filter(({ name }) => name !== 'the copy of the disk')) {
     for (const victim of ['source', 'target'] as const) {
-      it(`leaves it on one side when musterd of the ${victim} is killed in ${moment.name}`, async () => {
+      it(`leaves the VM on exactly one member when musterd of the ${victim} is killed in ${moment.name}`, async () => {
         const sides = await findSides();
         await moveUntil(sides.target, moment);
         await cluster().kill(sides[victim]);
@@ -127,7 +127,7 @@ export function testSharedLiveMoves(
     }
   }
 
-  it('keeps it on the source when the host of the target fails in the copy of the memory', async () => {
+  it('keeps the VM on the source if the target host fails during the memory transfer', async () => {
     const { source, target } = await findSides();
     await moveUntil(target, momentNamed('the copy of the memory'));
     await powerOff(target);

@@ -95,7 +95,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     assert.deepEqual([textOf(store, a), textOf(store, b)], ['1', '2']);
   });
 
-  it('takes 120 operations in a transaction, and refuses one more at once, all of them', async () => {
+  it('accepts a transaction of 120 operations, and immediately rejects an entire transaction of 121', async () => {
     const { store, prefix } = open();
     const operations = Array.from({ length: 121 }, (_, index) => put(`${prefix}many/${index}`, 'x'));
     const startedMs = performance.now();
@@ -197,7 +197,7 @@ export function describeStoreContract(open: () => StoreUnderTest): void {
     assert.equal(last, end, 'an empty call tells that the revision moved on');
   });
 
-  it('starts a watch in the past', async () => {
+  it('starts a watch from a past revision', async () => {
     const { store, prefix } = open();
     const under = `${prefix}past/`;
     const start = await mustCommit(store, [put(`${under}a`, '1')]);

@@ -120,7 +120,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       assert.deepEqual([snapshots.length, volumes], [2, []]);
     });
 
-    it('then sends only what has changed, also where size and time are as they were', async () => {
+    it('sends only changed files in the next pass, including those with unchanged size and mtime', async () => {
       await apply(to(), { action: 'removeLeftovers' });
       await apply(from(), { action: 'deleteSnapshot', volume: sent, snapshot: 'passing' });
       await runInVolume(
@@ -185,7 +185,7 @@ export function describeTransfer(name: string, from: () => TransferEnd, to: () =
       await runInVolume(to(), received, 'grep -q other ../tpm-1');
     });
 
-    it('keeps only plain files of what another cluster puts beside the root file system', async () => {
+    it('keeps only regular files among those that another cluster sends outside the root file system', async () => {
       await apply(from(), { action: 'createSnapshot', volume: sent, snapshot: 'odd' });
       const litter =
         'echo key >tpm-1; ln -s /etc/shadow tpm-2; mkfifo tpm-3; mkdir -p sub/deep; echo {} >memory.json';

@@ -123,7 +123,7 @@ export function describeWholeDisk(
 ): void {
   for (const one of cases) {
     const script = mapsAcls || one.isPrivileged ? one.script : withoutAcls(one.script);
-    describe(`${driver} keeps the whole disk of ${one.name}`, () =>
+    describe(`${driver} preserves all disk content of ${one.name}`, () =>
       describeCase({ ...one, script }, from, to, { isTrashOnly }));
   }
 }
@@ -177,7 +177,7 @@ function describeCase(
     await assertWhole(from(), sent);
   });
 
-  it('in the trash, after a restore has replaced it, and under the name that it gets back', async () => {
+  it('in the trash after a restore has replaced the disk, and after its recovery from the trash', async () => {
     await apply(from(), { action: 'restoreSnapshot', ...snapshot, keepAs });
     await apply(from(), { action: 'renameVolume', volume: keepAs, to: copied });
     await assertWhole(from(), copied);
@@ -202,7 +202,7 @@ function describeCase(
 
   if (isTrashOnly) return;
 
-  it('in a copy, which inherits the number of IDs', async () => {
+  it('in a copy, which inherits the size of the UID/GID range', async () => {
     const isShared = shape.isShared === true ? { isShared: shape.isShared } : {};
     await create(from(), { name: copied, from: { kind: 'snapshot', ...snapshot }, ...isShared });
     await assertWhole(from(), copied);
@@ -222,7 +222,7 @@ function describeCase(
   });
 
   if (shape.isShared === true || shape.idCount !== undefined) {
-    it('and refuses that archive to a container or volume with fewer rights', async () => {
+    it("and refuses to unpack the disk's archive into a less privileged container or volume", async () => {
       const fewer = isPrivileged ? [{}, shape] : [{}];
       for (const other of fewer) {
         const creation = create(to(), { name: received, from: imageOf(false), ...other });

@@ -56,7 +56,7 @@ export function describeDelegation(guest: GuestHost): void {
   });
   after(() => guest.host.instances.apply({ action: 'kill', name }, signal));
 
-  it('lets a container make, mount and roll back datasets in its own', async () => {
+  it('lets a container create, mount and roll back datasets within its delegated dataset', async () => {
     const said = await inside(`zfs create -o mountpoint=/data lent/blue/data; echo before >/data/letter
       zfs snapshot lent/blue/data@first; echo after >/data/letter; zfs rollback lent/blue/data@first; cat /data/letter`);
     assert.equal(said, 'before\n');

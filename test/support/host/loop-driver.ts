@@ -57,7 +57,8 @@ function createLoopDevices(files: PoolFiles): BlockDevices {
       const { blocks, bfree, bsize } = statfsSync(source);
       return Promise.resolve({ totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize });
     },
-    measureDisk: ({ source }, { id }) => Promise.resolve(exclusiveDiskUsage(lstatSync(join(source, id)).blocks * 512)),
+    measureDisk: ({ source }, { id }) =>
+      Promise.resolve(exclusiveDiskUsage(lstatSync(join(source, id)).blocks * 512)),
     isFreeing: () => Promise.resolve(false),
     async apply(pool, { action }, signal) {
       const { source, uid } = pool;

@@ -72,7 +72,7 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
     });
 
     for (const { name, lines, isQuick } of allSections) {
-      it(`${name}: every line agrees, or the docs list it`, async () => {
+      it(`${name}: every command has the same result on both servers, or the difference is documented`, async () => {
         const page = await readFile('docs/reference/lxd-api/differences.md', 'utf8');
         const unlisted: string[] = [];
         for (const line of lines) {
@@ -87,7 +87,7 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
       });
     }
 
-    it('agrees on as many lines as the README says', async () => {
+    it('matches on as many command lines as the README states', async () => {
       const count = allSections.flatMap(({ lines }) => lines).length;
       const figure = `${count - differing.length} of ${count}`;
       console.log(`      ${figure} lines agree`);
@@ -99,7 +99,7 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
     });
 
     if (kind === 'lxd')
-      it("has LXD's present answers on record", async () => {
+      it("has recorded responses that match LXD's current responses", async () => {
         if (process.env['MUSTER_TEST_RECORD'] === '1')
           await writeFile(recordFile, `${JSON.stringify(recorded, undefined, 2)}\n`);
         assert.deepEqual(JSON.parse(await readFile(recordFile, 'utf8')), recorded);

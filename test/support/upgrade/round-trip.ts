@@ -109,7 +109,7 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     assert.equal((await readStatus())?.featureLevel, level);
   }
 
-  it('stores work with the previous release', async () => {
+  it('creates test data with the previous release', async () => {
     const backups = path.join(cluster().directory, 'backups');
     await mkdir(backups);
     await muster(`backup create nightly ${backups} --member n1 --keep 20`);
@@ -157,7 +157,7 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     });
   });
 
-  it('goes back to the previous release, which reads what this one has stored', async () => {
+  it('downgrades to the previous release, which reads the data that this release has stored', async () => {
     await install(previous, 2);
     if (isWhole) await work('returning', newest - 1);
     await install(previous, 1, 3);
@@ -170,7 +170,7 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     );
   });
 
-  it('starts the week again at the next upgrade', async () => {
+  it('restarts the one-week feature level hold at the next upgrade', async () => {
     for (const { status } of await cluster().list(members))
       assert.equal(status?.featureLevels?.since, undefined);
     await install(current, 1, 2, 3);

@@ -68,7 +68,7 @@ export function describeBreakIn(cluster: () => TestCluster, check: () => Promise
     id = status?.lastComplete?.id ?? '';
   });
 
-  it('lists, verifies and drills the backup after all was deleted or overwritten, and a false one was added', async () => {
+  it('lists, verifies and drills the backup after all objects were deleted or overwritten, and one was forged', async () => {
     const backupStore = openS3Store(place, access());
     const clusterId = (await listBackups(backupStore, signal))[0]?.clusterId ?? '';
     await destroyBackups(place, access());
@@ -83,7 +83,7 @@ export function describeBreakIn(cluster: () => TestCluster, check: () => Promise
     assert.match(await backup(0, 'drill', 'offsite'), /passed/i);
   });
 
-  it('restores it on a new host, with only the bucket and the key', async () => {
+  it('restores the locked backup on a new host, with only the bucket and the key', async () => {
     await restoreOnNewHosts(cluster(), [place, ...key(), '--id', id], 1);
     await backup(0, 'restore', place, ...key(), '--id', id);
     await check();

@@ -46,7 +46,7 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
       checkCopy('export db ~/db.tar --with-volumes', 'import ~/db.tar result', 'start result'));
     it('survives a backup', checkBackup);
 
-    it('survives the trash', async () => {
+    it('survives deletion and recovery from the trash', async () => {
       await muster('delete db --force');
       await muster(`volume delete ${pool} data`);
       await muster('trash restore --volume data');

@@ -60,7 +60,9 @@ export async function findTraces(cluster: TestCluster, name: string): Promise<re
     'pools/fast/instances',
   ];
   const found: string[] = [];
-  const inTrash = (await cluster.list(trashItems)).filter((item) => !isStrayItem(item)).map(readTrashDiskName);
+  const inTrash = (await cluster.list(trashItems))
+    .filter((item) => !isStrayItem(item))
+    .map(readTrashDiskName);
   for (const member of await cluster.lab.listMembers()) {
     for (const directory of directories) {
       const entries = await listDirectory(path.join(member.dataDirectory, directory));

@@ -13,7 +13,7 @@ describe('api/network/automatic-grants', () => {
   };
   const need = (subnet: string) => ({ key: 'blue/web', field: 'routes', network: 'lan', subnet }) as const;
 
-  it("does not take a wider grant for that of an address in the bridge's subnet", () => {
+  it("requires an explicit grant for an address in the bridge's subnet, even if a wider grant covers it", () => {
     assert.equal(hasRequiredGrant(need('10.7.0.5/32'), network), true);
     const onLink = need('10.9.0.5/32');
     assert.equal(hasRequiredGrant(onLink, network), false);

@@ -29,7 +29,7 @@ describe('api/instance/config-keys', () => {
     },
   ];
   for (const { keys, prefixes, want } of cases) {
-    it(`of ${JSON.stringify(keys)} with ${prefixes.join(' and ')} finds ${want.length} problems`, () => {
+    it(`finds ${want.length} problems in ${JSON.stringify(keys)} given the prefixes ${prefixes.join(' and ')}`, () => {
       const config = Object.fromEntries(keys.map((key) => [key, 'x']));
       assert.deepEqual(findConfigProblems(config, prefixes), want);
     });

@@ -45,7 +45,7 @@ describe('api/defaults', () => {
     });
   }
 
-  it("gives a member's settings", () => {
+  it('fills in the default settings of a member', () => {
     const want = {
       failureDomain: 'default',
       roles: [],

@@ -7,7 +7,10 @@ function order(boots: Readonly<Record<string, InstanceBoot>>): string {
   const all = Object.entries(boots).map(
     ([name, boot]) => ({ metadata: { name, namespace: 'a' }, spec: { boot } }) as Instance,
   );
-  const bootOf = withDependencyBootPriority(({ spec }) => bootSettings(spec.boot ?? {}), indexDependencies(all));
+  const bootOf = withDependencyBootPriority(
+    ({ spec }) => bootSettings(spec.boot ?? {}),
+    indexDependencies(all),
+  );
   return all
     .toSorted((a, b) => bootOf(b).priority - bootOf(a).priority)
     .map(({ metadata }) => metadata.name)
@@ -25,7 +28,7 @@ describe('api/instance/dependencies', () => {
     assert.equal(order(boots), 'db,app,proxy,last');
   });
 
-  it('ends in a cycle', () => {
+  it('still orders all instances if their dependencies form a cycle', () => {
     assert.equal(order({ a: { after: ['b'] }, b: { after: ['a'] }, c: {} }), 'c,a,b');
   });
 });

@@ -13,7 +13,7 @@ function build(word: string, index: number) {
   });
 }
 
-describe('api/placement/evacuation: whether the first member can be spared', () => {
+describe('api/placement/evacuation: whether the first member can be taken out of service', () => {
   const evaluate = (words: string) => evaluateQuorum('n0', words.split(' ').map(build)).problem;
   for (const words of ['V V V', 'V -', 'V V -e', 'V V V! -', 'V! V V', '- V V V!', 'V V V V V!']) {
     it(`yes: ${words}`, () => assert.equal(evaluate(words), undefined));

@@ -47,7 +47,7 @@ describe('code that reads the text of a message', () => {
     ],
   };
 
-  it('is listed with its reason', () => {
+  it('is on an allowlist with a justification', () => {
     const reading =
       /(message|describeError\(\w+\))\??\.(includes|startsWith|endsWith|match)\(|\.(test|exec)\([\w?.]*message/;
     assert.deepEqual(findFiles(reading), new Set(Object.values(allowed).flat()));
@@ -61,7 +61,7 @@ describe('the capabilities of storage drivers', () => {
       new Set(listSchemas('StoragePool', ['spec', 'driver']).at(-1)['x-muster-served']),
     ));
 
-  it("replace comparisons of names, except where a driver's own settings are asked for or translated", () => {
+  it('are used instead of driver name checks, except to prompt for or translate driver-specific settings', () => {
     const settings = [
       'cli/doctor/evaluate-cluster.ts',
       'cli/init/ask-for-pools.ts',

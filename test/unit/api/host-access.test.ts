@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import type { ExpandedInstance } from '../../../src/api/instance/expand-instance.ts';
-import { findHostAccess, listDeniedHostAccess, findGrantedPath } from '../../../src/api/instance/host-access.ts';
+import {
+  findHostAccess,
+  listDeniedHostAccess,
+  findGrantedPath,
+} from '../../../src/api/instance/host-access.ts';
 
-const findDenied = (...given: Parameters<typeof listDeniedHostAccess>) => listDeniedHostAccess(...given).map(({ what }) => what);
+const findDenied = (...given: Parameters<typeof listDeniedHostAccess>) =>
+  listDeniedHostAccess(...given).map(({ what }) => what);
 
 describe('api/instance/host-access', () => {
   const access = {

@@ -10,7 +10,7 @@ describe('api/instance/instance-progress: a start or stop', () => {
     [false, true, /another client has started it again/],
     [true, false, /another client has stopped it again/],
   ] as const)
-    it(`to running=${asked}, of an instance that is Ready with running=${running}`, () => {
+    it(`evaluates a request for running=${asked} on an instance that is Ready with running=${running}`, () => {
       const instance = buildInstance('web', {
         spec: { running },
         status: { observedGeneration: 9, conditions: [buildCondition('Ready')] },

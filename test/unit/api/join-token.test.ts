@@ -60,7 +60,7 @@ describe('api/formats/join-token', () => {
     },
   ];
   for (const { name, text, want } of refused) {
-    it(`refuses ${name}, without repeating it`, () => {
+    it(`refuses ${name}, without quoting the token in the error`, () => {
       assert.throws(
         () => decodeJoinToken(text),
         (error) =>

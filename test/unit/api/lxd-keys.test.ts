@@ -109,7 +109,7 @@ describe('the keys that LXD profiles use', () => {
     );
   });
 
-  it('are granted by the command that their refusal prints, as is every device', () => {
+  it('are allowed by the grant command that the refusal prints, as is every device', () => {
     const asked = expand({
       ...lowLevel,
       security: { nesting: true, privileged: true },
@@ -123,7 +123,9 @@ describe('the keys that LXD profiles use', () => {
       },
     });
     const [, command = ''] =
-      /"muster cluster grant (.*)"$/.exec(describeDeniedHostAccess(listDeniedHostAccess(asked, accessOf()), name)) ?? [];
+      /"muster cluster grant (.*)"$/.exec(
+        describeDeniedHostAccess(listDeniedHostAccess(asked, accessOf()), name),
+      ) ?? [];
     const [target = '', ...words] = splitWords(command) ?? [];
     assert.deepEqual(listDeniedHostAccess(asked, accessOf(parseGrant(target, words, {}))), []);
     assert.throws(() => parseGrant('web', ['nesting=true'], {}), /no namespace/);
@@ -179,7 +181,7 @@ describe('the keys that LXD profiles use', () => {
     assert.match(findRawDnsmasqProblem('no-daemon') ?? '', /cannot be set/);
   });
 
-  it('tell -e of lxc from -e of Docker', () => {
+  it("distinguish lxc's -e (ephemeral) from Docker's -e (environment variable)", () => {
     assert.deepEqual(
       expandEphemeralFlag('-e image -e A=b -e --config=a=b -- sh -e'.split(' ')).join(' '),
       '--ephemeral image -e A=b --ephemeral --config=a=b -- sh -e',

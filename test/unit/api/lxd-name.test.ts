@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { toHostname, toLxdName, toObjectName, withLxdNames } from '../../../src/api/formats/lxd-name.ts';
 
-describe("api: the object names of LXD's names", () => {
+describe('api: object names that encode LXD names', () => {
   const names = [
     'lxBuildHost',
     'Web',
@@ -17,7 +17,7 @@ describe("api: the object names of LXD's names", () => {
     '🙂',
   ];
 
-  it('are valid, distinct, and lead back to the name', () => {
+  it('are valid, distinct, and decode to the original LXD name', () => {
     const own = names.map((name) => toObjectName(name));
     for (const name of own) assert.match(name, /^[a-z][a-z0-9-]{0,61}[a-z0-9]$/);
     assert.equal(new Set(own).size, names.length);
@@ -32,13 +32,13 @@ describe("api: the object names of LXD's names", () => {
     assert.deepEqual([toObjectName('Web'), toObjectName('my_data')], ['web--x278o', 'my-data--x82f1']);
   });
 
-  it('are the names themselves where the kind allows those', () => {
+  it('equal the LXD name if it is valid for the kind', () => {
     assert.deepEqual([toObjectName('v2.4'), toObjectName('1st', 'project')], ['v2.4', '1st']);
     assert.equal(toLxdName(toObjectName('v2.4', 'volume')), 'v2.4');
     assert.notEqual(toObjectName('1st', 'volume'), '1st');
   });
 
-  it('are found in a text, unlike a name that only looks like one', () => {
+  it('are decoded within a message, while names that only look encoded stay unchanged', () => {
     const text = `Snapshot ${toObjectName('Web')}.${toObjectName('a_b')} of web--x1234 failed`;
     assert.equal(withLxdNames(text), 'Snapshot Web.a_b of web--x1234 failed');
   });

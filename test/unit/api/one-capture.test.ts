@@ -25,7 +25,7 @@ const exceptions = {
   'restore/plan/restore-plan.ts': 'fills them from an export',
 };
 
-describe('api/capture: one capture', () => {
+describe('api/capture: the single implementation of consistent disk snapshots', () => {
   it('is imported by every module that creates Snapshots of a disk in use', () => {
     const creators = listFiles(
       /[cC]reate(?!Informer|\w*Index)\w*\(\s*([\w.]+,\s+)?snapshots,|kind: snapshots\.kind|kind \} = snapshots;/,
@@ -37,7 +37,7 @@ describe('api/capture: one capture', () => {
     );
   });
 
-  it('has the only freeze outside the instance drivers', () => {
+  it('is the only code outside the instance drivers that freezes an instance', () => {
     assert.deepEqual(
       listFiles(/\.whileQuiesced\(/).filter((file) => !file.startsWith('hostagent/instance/')),
       ['hostagent/snapshot/freeze-writers.ts'],

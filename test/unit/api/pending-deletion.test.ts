@@ -25,12 +25,15 @@ describe('api/pending-deletion: who may use an object', () => {
   ];
   for (const { name, metadata, status, want } of cases) {
     it(name, () => {
-      assert.equal(isUseBlockedByDeletion(buildInstance('web', { status }), buildPool('local', metadata)), want);
+      assert.equal(
+        isUseBlockedByDeletion(buildInstance('web', { status }), buildPool('local', metadata)),
+        want,
+      );
     });
   }
 });
 
-describe('api/pending-deletion: whether a host may take its part down', () => {
+describe('api/pending-deletion: whether a host may remove its local resources of an object', () => {
   interface Case {
     readonly name: string;
     readonly metadata?: Partial<ObjectMeta>;

@@ -51,7 +51,7 @@ describe('api/formats/quantity', () => {
     });
   }
 
-  it('rounds for people, and always names the unit', () => {
+  it('rounds to a human-readable size, and always includes the unit', () => {
     assert.deepEqual([0, 451, 1_024, 881_340, 2 ** 30 + 1].map(humanizeBytes), [
       '0B',
       '451B',

@@ -5,7 +5,10 @@ import { referenceFields } from '../../../src/api/generated/references.ts';
 import { withTemplateRevision, hashTemplate } from '../../../src/api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { isDependency, resourceOfKind } from '../../../src/api/references/find-references.ts';
-import { listKindsAffectedByRename, renameReferencesIn } from '../../../src/api/references/rename-references-in.ts';
+import {
+  listKindsAffectedByRename,
+  renameReferencesIn,
+} from '../../../src/api/references/rename-references-in.ts';
 import { warnOfDependencies } from '../../../src/apiserver/admission/dependency-warnings.ts';
 import { buildReferrer, listSchemas, storeObjects } from '../../support/references.ts';
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 
 import type { ConditionText } from '../../../src/api/conditions.ts';
-import { recheckStalledMs, reportCondition, type StatusWithConditions } from '../../../src/api/report-condition.ts';
+import {
+  recheckStalledMs,
+  reportCondition,
+  type StatusWithConditions,
+} from '../../../src/api/report-condition.ts';
 
 const fine: ConditionText = { status: 'True', reason: 'Ready', message: '' };
 const busy: ConditionText = { status: 'False', reason: 'Creating', message: 'waiting for n2' };
@@ -22,7 +26,7 @@ function report(said: readonly Said[]): StatusWithConditions {
   return status;
 }
 
-describe('api/report-condition: what waiting clients go by', () => {
+describe('api/report-condition: the conditions that clients wait on', () => {
   const cases: readonly { name: string; said: readonly Said[]; want: readonly string[] }[] = [
     {
       name: 'nothing more when it is ready',
@@ -91,7 +95,7 @@ describe('api/report-condition: what waiting clients go by', () => {
     },
   ];
   for (const { name, said, want } of cases) {
-    it(`says ${name}`, () => {
+    it(`reports ${name}`, () => {
       const { conditions = [], observedGeneration } = report(said);
       const told = conditions.map(
         ({ type, status, observedGeneration: of }) => `${type}=${status} ${of ?? 0}`,

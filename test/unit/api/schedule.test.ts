@@ -30,7 +30,7 @@ describe('api/formats/schedule', () => {
     });
   }
 
-  it('spreads what is due once a day over the day, always at the same time', () => {
+  it('spreads daily schedules over the day, each at a stable time', () => {
     const times = ['u1', 'u2', 'u3'].map((seed) => listDue('@daily', 48, seed));
     assert.deepEqual(
       times.map((due) => due.length),

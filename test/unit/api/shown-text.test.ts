@@ -35,12 +35,12 @@ describe('api/shown-text', () => {
     });
   }
 
-  it("keeps a path of the reader's own input", () => {
+  it("does not redact a host path that appears in the user's own input", () => {
     const message = 'opening /var/lib/muster/share: denied';
     assert.equal(redactPaths(message, places, '{"source":"/var/lib/muster/share"}'), message);
   });
 
-  it('tells another message from the stored one', () => {
+  it('distinguishes a changed message from the stored, redacted message', () => {
     const stored = 'opening <pool a>: denied';
     const messages = [
       'opening /a: denied',

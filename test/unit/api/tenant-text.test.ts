@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { TenantText, withoutTenantText } from '../../../src/api/tenant-text.ts';
 
-describe("api: a tenant's text", () => {
+describe('api: tenant-supplied text in messages', () => {
   it('appears only in a message about its own namespace', () => {
     const text = new TenantText('call "me"', 'shop');
     assert.equal(text.appendTo('failed', { metadata: { namespace: 'shop' } }), 'failed: "call \\"me\\""');
@@ -19,5 +19,5 @@ describe("api: a tenant's text", () => {
     ["the member's disk lacks <disk>/call me", "the member's disk lacks"],
     ['member n2 is offline', 'member n2 is offline'],
   ])
-    it(`is cut from ${failure}`, () => assert.equal(withoutTenantText(failure), own));
+    it(`is removed from ${failure}`, () => assert.equal(withoutTenantText(failure), own));
 });

@@ -96,11 +96,14 @@ describe('apiserver: the work for one request among many instances', () => {
     for (let index = 0; index < count; index += 1)
       put(index, buildInstance(`i${index}`, { deletionTimestamp: '2026-01-01T00:00:00Z' }));
     for (let pass = 0; pass < 10; pass += 1)
-      assert.equal(await deleteObjectsUnderPrefix({ store } as ControllerContext, {} as ResourceKind, prefix), count); // all that is read
+      assert.equal(
+        await deleteObjectsUnderPrefix({ store } as ControllerContext, {} as ResourceKind, prefix),
+        count,
+      ); // all that is read
     assert.equal(counts.reads, count);
   });
 
-  it("reads one instance to authorize a member's watch of a Secret again, and refuses once that has left", () => {
+  it("reads one instance to reauthorize a member's Secret watch, and refuses once the instance has left", () => {
     const { store, counts, put } = createCountingStore();
     const refusing = { decide: () => ({ isAllowed: false, reason: '' }) } as unknown as Authorizer; // all that is called
     const authorizer = withMemberSecretAccess(refusing, store);

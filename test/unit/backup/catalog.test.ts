@@ -19,7 +19,7 @@ function buildLabels(letters: string): readonly BackupHeader[] {
   }));
 }
 
-describe('backup: the directory of one', () => {
+describe('backup: parsing the path of a backup directory', () => {
   const id = 'nightly-20260102-030000-0a1b2c';
   for (const [directory, place] of [
     [`/mnt/backups/${id}/`, '/mnt/backups'],
@@ -27,7 +27,7 @@ describe('backup: the directory of one', () => {
     [`https://s3.example.org/bucket/${id}`, 'https://s3.example.org/bucket'],
     ['/mnt/backups', undefined],
   ] as const)
-    it(`${directory} lies in ${place}`, () =>
+    it(`finds the destination of ${directory}: ${place}`, () =>
       assert.deepEqual(splitBackupDirectory(directory), place && { place, id }));
 });
 
@@ -44,7 +44,7 @@ describe('backup: retention', () => {
     ['CUC', 2, '1'],
     ['CscC', 1, '3'],
   ] as const)
-    it(`of ${letters}, keeping ${keep}, removes [${gone}]`, () => {
+    it(`of the backups ${letters} with keep=${keep}, removes [${gone}]`, () => {
       const labels = buildLabels(letters);
       assert.equal(
         listExpired(labels, labels[0] ?? assert.fail(), { keep })
@@ -84,19 +84,19 @@ describe('backup: retention', () => {
       );
     });
 
-  it('lets a backup from the future displace none', () => {
+  it('does not let a backup with a future timestamp displace other backups', () => {
     const dates = ['2037-01-01', '2027-01-03', '2027-01-02', '2027-01-01'];
     const labels = buildLabels('CCCC').map((label, at) => ({ ...label, startedAt: dates[at] ?? '' }));
     assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 2 }), [labels[3]]);
   });
 
-  it('keeps the one just made although the clock was set back', () => {
+  it('keeps the backup just created although the clock was set back', () => {
     const labels = buildLabels('CC');
     assert.deepEqual(listExpired(labels, labels[1] ?? assert.fail(), { keep: 1 }), [labels[0]]);
   });
 });
 
-describe('backup: which one is read', () => {
+describe('backup: choosing the backup to read', () => {
   for (const [letters, id, want] of [
     ['UPCC', undefined, '2'],
     ['UPP', undefined, '1'],
@@ -106,14 +106,14 @@ describe('backup: which one is read', () => {
     ['UC', '0', /no completed backup found with the ID 0/],
     ['', undefined, /no completed backup found;/],
   ] as const)
-    it(`of [${letters}], asked for ${id ?? 'any'}: ${String(want)}`, () => {
+    it(`among the backups [${letters}], a request for ${id ?? 'any'} gives ${String(want)}`, () => {
       const choose = () => chooseBackup(buildLabels(letters), id).id;
       if (typeof want === 'string') assert.equal(choose(), want);
       else assert.throws(choose, want);
     });
 });
 
-describe('backup: what it has to hold', () => {
+describe('backup: the content that a backup must include', () => {
   const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'rows' } } } as const;
   const labels = { tier: 'db' };
   const status = { imageDigest: 'none' };

@@ -63,7 +63,7 @@ describe('backup: groupSubjects', () => {
     });
   }
 
-  it('lets the namespaces take turns', () => {
+  it('orders the items to back up round-robin by namespace', () => {
     const groups = ['a1', 'a2', 'a3', 'b1', 'c1', 'c2'].map((name) => [
       { kind: 'Instance', namespace: name.charAt(0), name, uid: name } as const,
     ]);

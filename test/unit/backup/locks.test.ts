@@ -8,7 +8,7 @@ import { readListedBackups, readListedFiles } from '../../../src/backup/lock/ver
 
 const at = (day: number): string => `2026-01-0${day}T12:00:00Z`;
 
-describe('backup: the versions to lock', () => {
+describe('backup: the S3 object versions to lock', () => {
   /** `versions` are in the bucket, and an upper-case one is current. The last list has the version `a`. */
   function choose(path: string, versions: readonly string[]): string {
     const found = versions.map((one) => ({
@@ -51,7 +51,7 @@ describe('backup: the versions to lock', () => {
   });
 });
 
-describe('backup: what a schedule says of itself', () => {
+describe('backup: the status of a backup schedule', () => {
   const lastRun = { id: 'a', state: 'Complete', startedAt: at(1), endedAt: at(1), message: '' } as const;
   const findGap = (status: BackupScheduleStatus) =>
     findObjectLockProblem(
@@ -65,7 +65,7 @@ describe('backup: what a schedule says of itself', () => {
       Date.parse(at(4)),
     ) ?? 'none';
 
-  it('reports locks that are missing, have ended, or end before the next run', () => {
+  it('reports object locks that are missing, have expired, or expire before the next run', () => {
     assert.equal(findGap({}), 'none');
     assert.equal(findGap({ lastRun, lockedUntil: at(6), nextRunAt: at(5) }), 'none');
     assert.match(findGap({ lastRun }), /is not locked/);

@@ -26,7 +26,7 @@ const result = (name: string, passed: boolean) => ({
   message: 'why',
 });
 
-describe('backup: drills', () => {
+describe('backup: a restore drill', () => {
   for (const [title, stored, starts] of [
     ['starts at its time', build(daily, { drill: { nextRunAt: due } }), true],
     ['does not start before its time', build(daily), false],
@@ -57,7 +57,7 @@ describe('backup: drills', () => {
     );
   });
 
-  it('gives each instance its turn, and tests a failed one until it passes', () => {
+  it('tests the instances in rotation, and retests a failed instance until it passes', () => {
     let stored = build({ drill: { sample: 2 } });
     const samples = ['b', 'b', '', ''].map((broken) => {
       const { sample, cursor } = chooseInstancesToDrill(['e', 'd', 'c', 'b', 'a'].map(named), stored);

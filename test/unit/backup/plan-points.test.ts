@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { summarizeRestorePoint, inheritBackupsAnnotation } from '../../../src/api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../../src/api/generated/backup-schedule.ts';
 import type { BackupItem } from '../../../src/backup/backup-index.ts';
-import { buildRestorePoints, groupItems, isRestorePointGranted } from '../../../src/backup/points/plan-points.ts';
+import {
+  buildRestorePoints,
+  groupItems,
+  isRestorePointGranted,
+} from '../../../src/backup/points/plan-points.ts';
 
 const buildSchedule = (inherit = '', uid = 's'): BackupSchedule => ({
   apiVersion: 'muster.dev/v1alpha1',
@@ -45,7 +49,7 @@ describe('backup: restore points', () => {
     );
   });
 
-  it('counts the items that do not fit', () => {
+  it("counts the items that exceed a restore point's list limit", () => {
     const items = Array.from({ length: 4_001 }, (_, index) => buildItem('Instance', 'blue', `web-${index}`));
     assert.deepEqual(
       build(items, 'first').map(({ spec }) => summarizeRestorePoint(spec)),
@@ -53,7 +57,7 @@ describe('backup: restore points', () => {
     );
   });
 
-  it('gives a recreated namespace a point only while the schedule names its UID', () => {
+  it('gives a recreated namespace a restore point only while the schedule names its UID', () => {
     assert.deepEqual(build([], 'second'), []);
     assert.deepEqual(build([], 'third', buildSchedule('second')), []);
     const [point] = build([], 'second', buildSchedule('other, second'));

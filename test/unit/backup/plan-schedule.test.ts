@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import { backupHeaderFormats } from '../../../src/backup/backup-index.ts';
-import { chooseFormat, planSchedule, buildStatusAfterRestore, buildStatusAfterRun } from '../../../src/backup/plan-schedule.ts';
+import {
+  chooseFormat,
+  planSchedule,
+  buildStatusAfterRestore,
+  buildStatusAfterRun,
+} from '../../../src/backup/plan-schedule.ts';
 import { evaluateBackups } from '../../../src/cli/doctor/evaluate-maintenance.ts';
 
 const at = (day: number, time = '12:00'): string => `2026-01-0${day}T${time}:00Z`;
@@ -39,13 +44,13 @@ describe('backup: a schedule', () => {
       assert.equal(planned.nextRunAt, 'suspend' in spec ? undefined : at(6, '03:00'));
     });
 
-  it('stops reporting a lock when its destination changes', () => {
+  it('stops reporting an object lock when its destination changes', () => {
     const status = { lockedUntil: at(9), versionList: { to: '/b' } };
     const dates = ['/b', '/c'].map((to) => planSchedule(build({ to }, status), 'new', nowMs).lockedUntil);
     assert.deepEqual(dates, [at(9), undefined]);
   });
 
-  it('names the backup that it was restored from as its last, and not the run before', () => {
+  it('reports the backup that it was restored from as its last backup, and not the previous run', () => {
     const lastRun = { ...interrupted, id: 'before', state: 'Failed' } as const;
     const stored = build({}, { running, lastRun, lastComplete });
     const label = {
@@ -66,7 +71,12 @@ describe('backup: a schedule', () => {
   });
 
   it('keeps its last complete backup through a failure, and is overdue when a second run was due', () => {
-    const status = buildStatusAfterRun(build({}, { running, lastComplete }), running, { failure: 'disk full' }, nowMs);
+    const status = buildStatusAfterRun(
+      build({}, { running, lastComplete }),
+      running,
+      { failure: 'disk full' },
+      nowMs,
+    );
     assert.deepEqual(
       [status.running, status.lastComplete, status.overdueAt],
       [undefined, lastComplete, at(6, '03:00')],

@@ -8,7 +8,7 @@ describe('base/net/canonical-ip', () => {
     ['192.0.2.1', '192.0.2.1'],
   ];
   for (const [given, expected] of cases) {
-    it(`spells ${given} as ${expected}`, () => {
+    it(`normalizes ${given} to ${expected}`, () => {
       assert.equal(canonicalIp(given), expected);
     });
   }

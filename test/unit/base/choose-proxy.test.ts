@@ -8,7 +8,7 @@ import {
 const choose = (url: string, settings: ProxySettings, env: Environment = {}): string | undefined =>
   chooseProxy(new URL(url), settings, env)?.origin;
 
-describe('base/net/outbound/choose-proxyProxy', () => {
+describe('base/net/outbound/choose-proxy', () => {
   it('prefers the setting, then the lower-case variable, then the upper-case one, by scheme', () => {
     const env = {
       https_proxy: 'lower:1',
@@ -50,7 +50,7 @@ describe('base/net/outbound/choose-proxyProxy', () => {
     }
   });
 
-  it("keeps credentials apart, and never sends the Secret to a variable's proxy", () => {
+  it('keeps proxy credentials separate, and never sends the Secret to a proxy from an environment variable', () => {
     const readCredentials = () => ({ username: 'set', password: 'x' });
     const env = { http_proxy: 'http://ann:p%40ss@p:1' };
     assert.deepEqual(chooseProxy(new URL('http://a.test'), { readCredentials }, env), {

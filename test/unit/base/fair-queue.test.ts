@@ -42,13 +42,13 @@ describe('base/fair-queue', () => {
     assert.equal(list(), 'a3 b1 a4');
   });
 
-  it('has spare workers for others while one namespace holds all of its own', () => {
+  it('keeps spare workers for other namespaces while one namespace uses its entire share', () => {
     const { add, list } = open({ workers: 4, spareWorkers: 4 });
     add(...many('a', 9), ...many('b', 9), ...many('c', 9), 'd1', 'e1');
     assert.equal(list(), 'a1 a2 a3 a4 b1 b2 c1 d1');
   });
 
-  it('lends the worker of work that is idle, and resumes that before new work', async () => {
+  it('lends the worker of an idle task to another task, and resumes the idle task before new tasks', async () => {
     const { add, end, list, running } = open({ workers: 1 });
     add('a1', 'a2', 'a3');
     const user = Promise.withResolvers<string>();
@@ -79,7 +79,7 @@ describe('base/fair-queue', () => {
     assert.equal(list(), 'c1');
   });
 
-  it('keeps its limits, starts a newcomer beside one busy namespace at once, and runs everything', () => {
+  it("keeps its limits, starts a new namespace's task at once beside a busy namespace, and runs all tasks", () => {
     const step = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd'), fc.nat());
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), fc.array(step, { size: 'large' }), (workers, steps) => {

@@ -14,7 +14,7 @@ describe('base/create-load-based-delay', () => {
     assert.equal(Math.max(...send(start(), 48, 0), ...send(start(), 1_000, 50)), 0);
   });
 
-  it('batches a busy stream through a short pause, and stops after a second of rest', () => {
+  it('keeps batching a busy stream through a short pause, and stops after one idle second', () => {
     const findDelayMs = start();
     assert.equal(send(findDelayMs, 100, 10).at(-1), 40);
     assert.deepEqual([...send(findDelayMs, 1, 200), ...send(findDelayMs, 1, 1_000)], [40, 0]);

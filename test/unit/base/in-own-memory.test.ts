@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { toUnpooledBuffer } from '../../../src/base/to-unpooled-buffer.ts';
 
 describe('base/to-unpooled-buffer', () => {
-  it('copies a view out of the block that it is a part of', () => {
+  it('copies a buffer that is a view into a larger allocation', () => {
     const block = Buffer.from('before, what is kept, after');
     const view = block.subarray(8, 20);
     const own = toUnpooledBuffer(view);

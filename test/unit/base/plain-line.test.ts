@@ -9,5 +9,6 @@ describe('base/sanitize-line: sanitizeAndTruncateLine', () => {
     ['says that it has cut', 'x'.repeat(11), 'xxxxxxxxx…'],
     ['leaves no half of a character', 'xxxxxxxx😀x', 'xxxxxxxx\ufffd…'],
   ] as const;
-  for (const [what, text, want] of cases) it(what, () => assert.equal(sanitizeAndTruncateLine(text, 10), want));
+  for (const [what, text, want] of cases)
+    it(what, () => assert.equal(sanitizeAndTruncateLine(text, 10), want));
 });

@@ -14,7 +14,7 @@ function buildPeer(name: string, revive: () => Promise<void>): Peer {
   } as unknown as Peer; // all that is called
 }
 
-describe('bench/peers: a part that fails', () => {
+describe('bench/peers: a benchmark stage that fails', () => {
   it('prints its cause before the failures of its clean-up', async () => {
     const lines: string[] = [];
     await new Attempts((line) => lines.push(line)).run('leader', async () => {
@@ -31,7 +31,7 @@ describe('bench/peers: a part that fails', () => {
     assert.doesNotMatch(text, /suppressed/);
   });
 
-  it('leaves a peer that did not come back out of the later parts, and keeps the columns', async () => {
+  it('skips a compared system that did not recover in later stages, and keeps the table columns', async () => {
     const peers = [
       buildPeer('Muster', () => Promise.resolve()),
       buildPeer('LXD', () => Promise.reject(new Error('it exits at once'))),

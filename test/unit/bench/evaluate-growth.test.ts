@@ -35,7 +35,7 @@ describe('bench/churn/evaluate-growth', () => {
     });
   }
 
-  it('keeps the highest of each figure by itself', () => {
+  it('tracks the peak of each metric separately', () => {
     const before = [{ memoryBytes: 5, diskBytes: 1 }];
     const peaks = raisePeaks(before, [
       { memoryBytes: 3, diskBytes: 2 },

@@ -18,7 +18,7 @@ const rows: readonly Row[] = [
 ];
 
 describe('bench/peers/write-page', () => {
-  it('divides medians, and leaves empty what was not measured', () => {
+  it('computes ratios of medians, and leaves unmeasured cells empty', () => {
     assert.deepEqual(
       formatFigures(names, rows)
         .replaceAll(/ +/g, ' ')
@@ -32,18 +32,18 @@ describe('bench/peers/write-page', () => {
     assert.doesNotMatch(drawFigures(names, rows), /NaN|machine/);
   });
 
-  it("adds Muster through LXD's API, divided by LXD", () => {
+  it("adds the results of Muster through LXD's API, as a ratio to LXD", () => {
     const measured = rows.map((row) => (row.what === 'launch' ? { ...row, lxdApiSamples: [240] } : row));
     const table = formatFigures(names, measured).replaceAll(/ +/g, ' ');
     assert.match(table, /^\| launch .* 3 \| 240 \| 0.30 \|\n\| join .* 1 \| – \| – \|$/m);
   });
 
-  it('asks for a paragraph where Muster is not clearly ahead of either', () => {
+  it('requires an explanation for each result where Muster is not clearly ahead of LXD or Incus', () => {
     assert.deepEqual(findUnexplained('A join is quick.', rows), ['join']);
     assert.deepEqual(findUnexplained('**Join** waits for a token.', rows), []);
   });
 
-  it('keeps all of the page that is written by hand', () => {
+  it('keeps the manually written parts of the page', () => {
     const page = readFileSync(path.join(import.meta.dirname, '../../../docs/benchmarks/peers.md'), 'utf8');
     const fill = (text: string, into: string) =>
       replaceRegion(replaceRegion(into, 'figures', text), 'timeline', text);

@@ -58,7 +58,7 @@ const using = (...volumes: string[]): LxdDevices =>
   );
 const volume = (name: string, location = 'n1') => ({ name, pool: 'p', location });
 
-describe('cli: planning an adoption', () => {
+describe('cli: planning the adoption of LXD or Incus instances', () => {
   const nic = { eth0: { type: 'nic', network: 'lxdbr0' } };
   const handedOver = { ...bridge, config: buildReversibleConfigChange(bridge, { 'ipv4.address': 'none' }) };
   for (const [when, networks, borrows, name, spec] of [
@@ -105,7 +105,7 @@ describe('cli: planning an adoption', () => {
     assert.throws(() => chooseGroups(planned, ['far'], server), /is on n2/);
   });
 
-  it('leaves to each host its instances, also with volumes that are on all', () => {
+  it("selects only this host's instances, also if their volumes are shared by all hosts", () => {
     const planned = plan({
       volumes: [volume('x', ''), volume('y', '')],
       instances: [instance('a', using('x')), instance('b', using('y'), 'n2')],
@@ -125,7 +125,7 @@ describe('cli: planning an adoption', () => {
     ]);
   });
 
-  it('plans the grants of kernel settings, also of an original that is parked', () => {
+  it('plans the grants for kernel settings, also from the saved config of a disabled source instance', () => {
     const config = {
       'linux.kernel_modules': 'adopted-by-muster',
       'user.muster.kept': JSON.stringify({ config: { 'linux.kernel_modules': 'overlay' } }),
@@ -143,7 +143,7 @@ describe('cli: planning an adoption', () => {
     ]);
   });
 
-  it('grants a sysctl of the whole host only to a privileged original', () => {
+  it('grants a host-wide sysctl only if the source instance was privileged', () => {
     const sysctls = { 'linux.sysctl.vm.swappiness': '1', 'linux.sysctl.net.ipv4.ip_forward': '1' };
     const { instances } = plan({
       instances: [
@@ -227,7 +227,7 @@ describe('cli: planning an adoption', () => {
       assert.equal(readIdmapBase({ config: { 'volatile.last_state.idmap': JSON.stringify(ranges) } }), base));
   }
 
-  it('remembers the first value of what it changes twice', () => {
+  it('remembers the original value of a config key that it changes twice', () => {
     const change = (config: Record<string, string>, changes: Record<string, string>) => ({
       ...config,
       ...buildReversibleConfigChange({ config }, changes),

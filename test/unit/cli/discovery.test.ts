@@ -45,7 +45,7 @@ describe('cli/discovery', () => {
     assert.equal(Buffer.from(sealed, 'base64').includes('secret'), false);
   });
 
-  it('understands its own datagrams and is not troubled by others', () => {
+  it('parses its own datagrams, and ignores foreign datagrams', () => {
     const announcement = { sessionId: 'ab'.repeat(16), name: 'n'.repeat(63), port: 9444 };
     const datagram = encodeAnnouncement(announcement);
     assert.ok(datagram.length <= longestDatagram);

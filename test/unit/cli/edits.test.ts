@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { clusterChangeFor, readClusterSetting } from '../../../src/lxd/cluster-settings.ts';
 import { readKeyValues } from '../../../src/lxd/arguments/key-values.ts';
-import { memberPatchForKey, memberPatchForKeys, readSetting, readSettings } from '../../../src/lxd/member-settings.ts';
+import {
+  memberPatchForKey,
+  memberPatchForKeys,
+  readSetting,
+  readSettings,
+} from '../../../src/lxd/member-settings.ts';
 import { splitList } from '../../../src/lxd/arguments/split-list.ts';
 import { withoutRoles, withRoles } from '../../../src/cli/cluster/member-roles.ts';
 import { buildMember } from '../../support/build-objects.ts';
@@ -28,7 +33,7 @@ describe('cli: edits of a member', () => {
     [['database'], /"database" is assigned automatically and cannot be removed manually/],
   ];
   for (const [roles, want] of removed) {
-    it(`takes away ${roles.join(',')}: ${String(want)}`, () => {
+    it(`removes ${roles.join(',')}: ${String(want)}`, () => {
       if (want instanceof RegExp) assert.throws(() => withoutRoles(member, roles), want);
       else assert.deepEqual(withoutRoles(member, roles), want);
     });
@@ -86,7 +91,7 @@ describe('cli: edits of a member', () => {
     assert.deepEqual(memberPatchForKeys(values), { description: 'front', config });
   });
 
-  it('splits lists, and refuses what is empty or twice there', () => {
+  it('splits lists, and refuses empty or duplicate entries', () => {
     assert.deepEqual(splitList('a, b'), ['a', 'b']);
     assert.throws(() => splitList('a,,b'), /empty item/);
     assert.throws(() => splitList('a,a'), /"a" is listed twice/);

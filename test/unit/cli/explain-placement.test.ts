@@ -14,7 +14,7 @@ describe('cli/explain-placement', () => {
     );
   });
 
-  it('leaves out a healing after which it has moved', () => {
+  it('omits a healing if the instance has moved since', () => {
     assert.doesNotMatch(explain(3), /failed/);
   });
 });

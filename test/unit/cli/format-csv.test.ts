@@ -9,7 +9,7 @@ function readWithPython(csv: string): unknown {
 }
 
 describe('cli/format-csv', () => {
-  it('gives a CSV reader the text back', () => {
+  it('quotes text so that a CSV parser reads it back unchanged', () => {
     const row = [
       'a\nb',
       'a\r\nb',
@@ -25,7 +25,7 @@ describe('cli/format-csv', () => {
     assert.deepEqual(readWithPython(formatCsv([row, row])), [row, row]);
   });
 
-  it('lets no text start a formula', () => {
+  it('prevents spreadsheet formula injection', () => {
     const row = [
       '=1+1',
       '+A1',
@@ -41,7 +41,7 @@ describe('cli/format-csv', () => {
     assert.deepEqual(readWithPython(formatCsv([row])), [row.map((cell) => `'${cell}`)]);
   });
 
-  it('escapes what a terminal would obey', () => {
+  it('escapes terminal control characters', () => {
     assert.equal(formatCsv([['a\u001b[2J', 'a\rb', 'a\u202eb']]), 'a\\u001b[2J,a\\u000db,a\\u202eb\n');
   });
 });

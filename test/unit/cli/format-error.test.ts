@@ -12,7 +12,7 @@ function invalid(...causes: readonly (readonly [field: string, message: string])
   return apiError('Invalid', 'as Kubernetes says it', details);
 }
 
-describe('cli: an error for people', () => {
+describe('cli: a user-facing error message', () => {
   const taken = { kind: 'storagepools', name: 'fast' };
   const cases: readonly (readonly [Error, string])[] = [
     [apiError('AlreadyExists', 'it is there', taken), 'StoragePool "fast" already exists'],

@@ -19,18 +19,18 @@ describe('cli/shared/kubeconfig-files', () => {
 
   after(() => rm(home, { recursive: true, force: true }));
 
-  it('takes the file that is named, also when it is not there', () => {
+  it('uses the specified kubeconfig file, even if it does not exist', () => {
     assert.deepEqual(findKubeconfigFiles('x', { KUBECONFIG: own, HOME: home }), ['x']);
   });
 
-  it('takes the files of KUBECONFIG that are there', () => {
+  it('uses the files in KUBECONFIG that exist', () => {
     const files = (...list: readonly string[]) =>
       findKubeconfigFiles(undefined, { KUBECONFIG: list.join(':'), HOME: home });
     assert.deepEqual(files(own, '/nowhere', '', usual), [own, usual]);
     assert.throws(() => files('/nowhere'), /none of the files in KUBECONFIG can be read: \/nowhere/);
   });
 
-  it('takes ~/.kube/config, else that of the member on this host', () => {
+  it('uses ~/.kube/config, or else the kubeconfig of the member on this host', () => {
     assert.deepEqual(findKubeconfigFiles(undefined, { KUBECONFIG: '', HOME: home }, own), [usual]);
     assert.deepEqual(findKubeconfigFiles('', { HOME: '/nowhere' }, own), [own]);
     assert.throws(

@@ -59,7 +59,7 @@ describe('cli/audit/merge-logs', () => {
     assert.deepEqual(warnings, ['the log of member c is missing: no answer']);
   });
 
-  it('follows past a member that hangs, one that comes back, and one that joins', async () => {
+  it('keeps following the logs when a member hangs, returns or joins', async () => {
     const pages: Parameters<typeof openLogs>[0] = { a: [[1]], b: 'hangs', c: 'fails' };
     const { logs, deps, asked, warnings } = openLogs(pages);
     const readNew = createLogFollower(logs, deps);

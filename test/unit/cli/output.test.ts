@@ -47,7 +47,7 @@ describe('cli/shared/output', () => {
     ['names', undefined, false, 'name', /^instance\.muster\.dev\/web\n$/],
   ];
   for (const [what, letters, hasNamespaces, form, want] of lists) {
-    it(`lists of instances ${what}`, () => {
+    it(`shows in an instance list ${what}`, () => {
       assert.match(formatObjects([instance], instanceColumns(letters, hasNamespaces), form), want);
     });
   }

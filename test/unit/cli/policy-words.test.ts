@@ -7,7 +7,7 @@ const parseRule = (direction: 'egress' | 'ingress', words: readonly string[]) =>
   readAclRule(direction, readKeyValues(words));
 
 describe('cli/policy-words', () => {
-  it('reads a rule in the keys of LXD', () => {
+  it("parses an ACL rule written with LXD's keys", () => {
     const words = [
       'action=allow',
       'source=10.0.0.1,fd00::/8,$office,app=web,*,@internal',

@@ -9,7 +9,7 @@ function show(isTTY: boolean, messages: readonly string[]): readonly string[] {
 }
 
 describe('cli/shared/progress-line', () => {
-  it('draws a bar on a terminal, within one line, and leaves nothing behind', () => {
+  it('draws a one-line progress bar on a terminal, and erases it at the end', () => {
     const lines = ['[##########          ] web: 50 %', 'x'.repeat(40), ''];
     assert.deepEqual(
       show(true, ['web: 50 %', 'x'.repeat(99)]),
@@ -17,7 +17,7 @@ describe('cli/shared/progress-line', () => {
     );
   });
 
-  it('writes each change once into a file', () => {
+  it('prints each progress change once if the output is a file', () => {
     assert.deepEqual(show(false, ['1 %', '1 %', '2 %']), ['1 %\n', '2 %\n']);
   });
 });

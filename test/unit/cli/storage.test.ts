@@ -58,7 +58,7 @@ describe('cli: pools and their volumes', () => {
     await assert.rejects(createVolume(connection, 'q', 'v', [], {}), /"q" does not exist; available: p/);
   });
 
-  it('leaves no snapshot behind of what has no disk yet', async () => {
+  it('leaves no Snapshot object if its source has no disk yet', async () => {
     const connection = await open('dir');
     const { clusterApi, signal } = connection;
     const metadata = { namespace: 'default', name: 'web' };
@@ -68,7 +68,7 @@ describe('cli: pools and their volumes', () => {
     assert.deepEqual((await clusterApi.list(snapshots, {}, signal)).items, []);
   });
 
-  it('sets keys of a volume, and takes them away', async () => {
+  it('sets and unsets config keys of a volume', async () => {
     const connection = await open('dir');
     const { clusterApi, namespace, signal } = connection;
     await changeVolume(connection, 'p', 'data', ['size=1GiB', 'snapshots.schedule=@daily'], {});
@@ -78,7 +78,7 @@ describe('cli: pools and their volumes', () => {
     await assert.rejects(unsetVolumeKey(connection, 'p', 'data', 'sise', {}), /did you mean size/);
   });
 
-  it('takes keys of a disk away', () => {
+  it('unsets config keys of a disk', () => {
     assert.deepEqual(translateUnset('disk', 'size', 'root'), { disk: { size: null } });
     assert.deepEqual(translateUnset('disk', 'limits.max', 'root'), {
       disk: { readLimit: null, writeLimit: null },
@@ -86,7 +86,7 @@ describe('cli: pools and their volumes', () => {
     assert.throws(() => translateUnset('disk', 'mtu', 'root'), /"mtu" is not supported/);
   });
 
-  it('refuses a key of instances in a profile', () => {
+  it('refuses an instance-only config key in a profile', () => {
     const patch = (key: string) => configPatchFor(new Map([[key, '1']]), profileRules);
     patch('limits.cpu');
     patch('user.a');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { waitAtMost } from '../../../src/cli/shared/wait-at-most.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-describe('cli: a wait of adopt', () => {
+describe('cli: a bounded wait in "muster adopt"', () => {
   const begin = (clock: FakeClock, signal: AbortSignal) =>
     waitAtMost(
       { signal },

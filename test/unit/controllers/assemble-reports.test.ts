@@ -46,7 +46,7 @@ function start<T extends ObjectWithMemberReports>(count: number, first: T) {
 const namesIn = ({ status }: Network) => status?.members?.map(({ name }) => name);
 
 describe('controllers/assemble-reports', () => {
-  it('writes the entries of fifty members once, sorted, beside those that are there', async () => {
+  it('writes the status entries of fifty members in one write, sorted, and keeps existing entries', async () => {
     const { clock, world, report } = start(50, network);
     const names = Array.from({ length: 49 }, (_, index) => `m${99 - index}`);
     const reports = [];
@@ -60,7 +60,7 @@ describe('controllers/assemble-reports', () => {
     assert.deepEqual(namesIn(world.stored), [...names.toSorted(), 'old']);
   });
 
-  it('does not wait in a cluster of one, and removes an entry', async () => {
+  it('writes without a batching delay in a single-member cluster, and removes a status entry', async () => {
     const { world, report } = start(1, network);
     await report('old', undefined);
     assert.deepEqual(namesIn(world.stored), []);
@@ -108,7 +108,12 @@ describe('controllers/assemble-reports', () => {
   it("merges the acknowledgements of a forward, and refuses a kind that members don't report on", async () => {
     const forward = { apiVersion: networks.apiVersion, kind: 'NetworkForward', metadata, status: {} };
     const { clock, world, take } = start(3, forward);
-    const report = { plural: networkForwards.plural, name: 'lan', basis: hashReportInputs(forward, ''), entry: 7 };
+    const report = {
+      plural: networkForwards.plural,
+      name: 'lan',
+      basis: hashReportInputs(forward, ''),
+      entry: 7,
+    };
     const taken = Promise.all([take('m1', report), take('m2', report)]);
     await clock.advance(100);
     assert.deepEqual(await taken, [true, true]);

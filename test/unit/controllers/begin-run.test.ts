@@ -77,7 +77,7 @@ describe('controllers: a run of a Replicator', () => {
     assert.deepEqual(made, ['web common', 'db common', 'common -']);
   });
 
-  it('keeps a whole replica when its volume gets a second writer, and copies the other instances', async () => {
+  it('keeps a consistent replica when its volume gets a second writer, and copies the other instances', async () => {
     const made: string[] = [];
     const whole = { ...transfer, status: { capture: { consistency: 'Instant' } } };
     await assert.rejects(runWithSharedVolume(made, whole), /volume common.*Transfer safe.to.rome.web/);

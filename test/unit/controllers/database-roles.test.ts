@@ -111,7 +111,7 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
 }
 
 describe('controllers/database-roles', () => {
-  it('makes one change after the other until all roles are as wanted', async () => {
+  it('changes one Raft role at a time until all members have their desired role', async () => {
     const { log, pass } = start({
       roles: { a: 'voter', b: 'spare', c: 'spare', d: 'spare' },
       silence: { b: 0, c: 0, d: 0 },
@@ -131,7 +131,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['d voter', 'c spare']);
   });
 
-  it('asks the database only when something was changed, and now and then', async () => {
+  it('queries the database only after a change, and periodically', async () => {
     const { counts, log, pass, change } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by' },
       silence: { b: 0, c: 0, d: 0 },
@@ -157,7 +157,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['d voter', 'c spare']);
   });
 
-  it('asks the next candidate when one fails', async () => {
+  it('tries the next candidate when a role assignment fails', async () => {
     const { log, pass } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by', e: 'spare' },
       silence: { b: 0, c: 60_000, d: 0, e: 0 },
@@ -206,7 +206,7 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, ['e voter', 'b stand-by']);
   });
 
-  it('lets a stand-by go while others wait for a role', async () => {
+  it("releases a stopping stand-by while another member's role assignment is pending", async () => {
     const { log, pass, departures } = start({
       roles: { a: 'voter', b: 'voter', c: 'voter', d: 'stand-by', e: 'spare' },
       silence: { b: 0, c: 0, d: 0, e: 0 },

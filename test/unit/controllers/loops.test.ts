@@ -8,7 +8,7 @@ const listed = [leaderLoops, memberLoops, embeddedLoops].flatMap((loops) => Obje
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
 
 describe('controllers/loops', () => {
-  it('names files that exist', () => {
+  it('lists only source files that exist', () => {
     assert.deepEqual(
       listed.filter((file) => !existsSync(path.join(root, file))),
       [],

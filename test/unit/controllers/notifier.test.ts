@@ -102,7 +102,7 @@ describe('controllers/notifier', () => {
     it(`refuses ${JSON.stringify({ url, ...data, signingKey: data['signingKey']?.length })}`, () =>
       assert.match(JSON.stringify(readWebhook({ secretName: 's', url }, buildSecret(data))), problem));
 
-  it('ignores a position from another history', () => {
+  it('ignores a saved delivery position that belongs to a different revision history', () => {
     assert.deepEqual(
       ['0', '900', undefined].map((version) => findSentVersion(buildNotifier({}, version))),
       [0, 1, 1],
@@ -152,7 +152,7 @@ describe('controllers/notifier', () => {
     assert.deepEqual([status.includes('<host>'), status.includes('127.0.0.1')], [true, false]);
   });
 
-  it('keeps to the rate limit, and sends what has waited in requests of 50', async () => {
+  it('obeys the rate limit, and sends queued Events in batches of 50', async () => {
     await using server = await WebhookServer.start();
     const clusterApi = new MemoryClusterApi([
       buildNotifier({ url: server.url, requestsPerMinute: 2 }),

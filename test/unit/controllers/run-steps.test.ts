@@ -47,7 +47,7 @@ describe('controllers/run-steps', () => {
     assert.deepEqual(said(), ['A True A "" 02-02 4', 'B False Idle "nobody" 02-02 4']);
   });
 
-  it('stops at the first that is not settled and leaves later conditions alone', async () => {
+  it('stops at the first unfinished step, and leaves the conditions of later steps unchanged', async () => {
     const { result, said } = run([step('B', blocked), step('A', settled)], [old]);
     assert.deepEqual((await result).unsettled, { status: 'False', reason: 'Missing', message: 'no pool' });
     assert.deepEqual(

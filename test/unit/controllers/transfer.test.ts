@@ -5,7 +5,10 @@ import { replicaOfAnnotation, standbySinceAnnotation, transferLabel } from '../.
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { namePassSnapshot } from '../../../src/controllers/transfer/snapshot-source-disks.ts';
 import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
-import { releaseCopiesPhase, cleanUpTransfer } from '../../../src/controllers/transfer/release-copies-phase.ts';
+import {
+  releaseCopiesPhase,
+  cleanUpTransfer,
+} from '../../../src/controllers/transfer/release-copies-phase.ts';
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { copyDependencies, prepare } from '../../../src/controllers/transfer/prepare.ts';
@@ -54,7 +57,7 @@ describe('controllers: a Transfer', () => {
     assert.match(deeds.join(), /^create web\.transfer-[0-9a-f]{12}-final$/);
   });
 
-  it('deletes an original for its copy, and not for another instance of that name', async () => {
+  it('deletes the source instance only if the target is its copy, and not just an instance of the same name', async () => {
     const handOverTo = async (isCopy: boolean) => {
       const deeds: string[] = [];
       const context = buildTransferContext(move, { final: true }, openSide([held], deeds), openSide([]));
@@ -67,7 +70,7 @@ describe('controllers: a Transfer', () => {
     assert.deepEqual(await handOverTo(false), []);
   });
 
-  it('takes no snapshot for its own that has only the name', async () => {
+  it('does not treat a snapshot as its own only because the name matches', async () => {
     const context = buildTransferContext(move, { final: true }, openSide([]), openSide([held]));
     const early = {
       apiVersion: '',
@@ -135,7 +138,7 @@ describe('controllers: a Transfer', () => {
   const volume = { ...buildVolume('data', { path: '/made' }), metadata: { name: 'data', uid: 'original' } };
   const refresh = { of: { kind: 'StorageVolume', name: 'data' }, from: 'rome', mode: 'Refresh' } as const;
 
-  it('refreshes no volume below a running instance: what that writes would be lost when it next stops', async () => {
+  it('does not refresh a volume of a running instance, whose writes would be lost at its next stop', async () => {
     const spec = { devices: { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } } as const;
     const planWith = (status: Instance['status']) =>
       plan(
@@ -169,7 +172,7 @@ describe('controllers: a Transfer', () => {
     });
   }
 
-  describe('with a cluster whose objects would take hours to lay over one another', () => {
+  describe('with a remote cluster whose profiles would take hours to merge', () => {
     const naming = (count: number) =>
       buildInstance('web', { spec: { profiles: Array<string>(count).fill('p') } });
     const withKeys = (count: number) =>
@@ -177,10 +180,10 @@ describe('controllers: a Transfer', () => {
         spec: { config: Object.fromEntries(Array.from({ length: count }, (_, key) => [key, ''])) },
       });
 
-    it('refuses an instance with more profiles than any has', () =>
+    it('refuses an instance that exceeds the maximum number of profiles', () =>
       assert.rejects(openSide([naming(51)]).getDisk(web), /more than 50 profiles/));
 
-    it('refuses a profile with more settings than any has', async () => {
+    it('refuses a profile that exceeds the maximum number of settings', async () => {
       await assert.rejects(openSide([withKeys(2_000)]).readProfiles(), /more than 1000 settings/);
     });
 

@@ -117,7 +117,7 @@ function pickPolicyController(name: string) {
 }
 
 /** Nothing may cost the square of what there is: a change wakes those that it concerns, and not all of a kind. */
-describe('controllers: who is woken', () => {
+describe('controllers: which objects a change requeues', () => {
   type Create = (world: World, tools: ControllerTools) => Controller;
   const cases: readonly {
     readonly name: string;

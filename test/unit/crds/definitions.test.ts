@@ -67,7 +67,7 @@ describe('crds', () => {
         assert.deepEqual([unknownFields, definitionSchema.validate(object)], [[], []]);
       });
 
-      it('is named, grouped and shown as the others', () => {
+      it('has the same group, version, category and column conventions as the other CRDs', () => {
         assert.deepEqual(
           [kind.group, kind.version, kind.categories, kind.statusSubresource, kind.listKind],
           [
@@ -104,7 +104,7 @@ describe('crds', () => {
         );
       });
 
-      it('serves only values that it knows', () => {
+      it('lists only values of its enum in x-muster-served', () => {
         for (const { path, node } of nodesOf(kind.schema)) {
           const { enum: known, 'x-muster-served': served } = node;
           if (served === undefined || known === undefined) continue;

@@ -342,7 +342,7 @@ describe('crds: values', () => {
       ]);
   });
 
-  it('offers only what is served for a value that was mistyped', () => {
+  it('suggests only supported values for a mistyped value', () => {
     const { kind } = readDefinitions().find((one) => one.kind.kind === 'StoragePool') ?? assert.fail();
     const [cause] = compileKindSchema(kind).validate({ metadata: { name: 'tank' }, spec: { driver: 'zsf' } });
     assert.match(cause?.message ?? '', /supported values: "dir", .*"nfs"$/);

@@ -3,7 +3,10 @@ import type { BackupRestore } from '../../../src/api/generated/backup-restore.ts
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
-import { findPendingDiskRequests, findDiskReplacingOperation } from '../../../src/api/storage/disk-requests.ts';
+import {
+  findPendingDiskRequests,
+  findDiskReplacingOperation,
+} from '../../../src/api/storage/disk-requests.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { abandonOperations, abandonRestores } from '../../../src/daemon/commands/cluster/abandon-work.ts';
@@ -19,7 +22,8 @@ const nowMs = Date.parse(creationTimestamp) + 3_600_000;
 function restore<T>(
   plural: string,
   object: T,
-  revise = (entries: StoredEntry[]): readonly WriteOperation[] => resetRestoredObjects(entries, undefined, nowMs),
+  revise = (entries: StoredEntry[]): readonly WriteOperation[] =>
+    resetRestoredObjects(entries, undefined, nowMs),
 ): T {
   const value = Buffer.from(JSON.stringify(object));
   const [write] = revise([{ key: `/registry/muster.dev/${plural}/one`, value, revision: 1 }]);

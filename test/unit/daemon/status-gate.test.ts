@@ -5,7 +5,7 @@ import { neverAborted } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('daemon/run/stale-status-read-barrier', () => {
-  it('holds a request until it opens', async () => {
+  it('delays a request until the gate opens', async () => {
     const clock = new FakeClock();
     const gate = createStaleStatusReadBarrier(clock);
     const order: string[] = [];

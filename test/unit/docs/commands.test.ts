@@ -63,7 +63,7 @@ describe('docs: the commands of a page', () => {
     assert.equal(named.length, 3);
   });
 
-  it('leaves out one block for a reason that the reader sees', () => {
+  it('skips a code block only for a reason that is visible to the reader', () => {
     const { steps, excused } = parse([
       '_Not run by a test: why._',
       '',
@@ -125,6 +125,6 @@ describe('docs: the commands of a page', () => {
       /page\.md:3: ls .*\nexited with code 2:\nls: /,
     ));
 
-  it('fails when a command ends that should continue', () =>
+  it('fails when a command exits that should keep running', () =>
     assert.rejects(run(block('sh', 'true # until Ctrl-C')), /exited with code 0 before Ctrl-C/));
 });

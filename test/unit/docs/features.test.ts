@@ -35,7 +35,7 @@ function isAlwaysRun(file: string): boolean {
 }
 
 describe('docs: the table of features', () => {
-  it('leaves no row out, and counts them rightly', () => {
+  it('omits no row, and counts the rows correctly', () => {
     assert.deepEqual(
       rows.filter(({ number }, index) => number !== index + 1),
       [],
@@ -44,14 +44,14 @@ describe('docs: the table of features', () => {
     assert.deepEqual(said, [rows.length, count('yes'), count('partly')]);
   });
 
-  it('has a test for each yes, and a reason for all else', () => {
+  it('cites a test for each supported feature, and a reason for every other feature', () => {
     const silent = rows.filter(({ state, tests, reason }) =>
       state === 'yes' ? tests.length === 0 : state !== 'partly' || reason === '',
     );
     assert.deepEqual(silent, []);
   });
 
-  it('cites a test that CI runs on each commit for each yes', () => {
+  it('cites, for each supported feature, a test that CI runs on each commit', () => {
     const unchecked = rows.filter(
       ({ state, tests }) => state === 'yes' && !tests.some(({ file }) => isAlwaysRun(file)),
     );

@@ -15,7 +15,7 @@ function listSilent(command: Command, above = ''): readonly string[] {
 }
 
 describe('docs: the help', () => {
-  it('says of every command what it does', () => {
+  it('has a description for every command', () => {
     assert.deepEqual([...listSilent(buildMuster()), ...listSilent(buildMusterd())], []);
   });
 });

@@ -10,7 +10,7 @@ const page = 'docs/reference/labels-and-annotations.md';
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
 describe(page, () => {
-  it('lists exactly the names that the source uses', () => {
+  it('documents exactly the labels and annotations that the source uses', () => {
     const files = globSync(['{src,web}/**/*.{ts,tsx}', '{crds,manifests}/**/*.yaml'], {
       cwd: root,
       exclude: ['src/api/generated/marks.ts'],

@@ -11,7 +11,7 @@ import { listPages, runElsewhere } from '../../support/docs/list-pages.ts';
 
 const read = (name: string): string => readFileSync(path.join(root, name), 'utf8');
 
-describe('docs: what pages tell a reader to type', function () {
+describe('docs: the commands shown in the documentation', function () {
   this.timeout(30_000); // the schemas of all kinds are compiled
   // test/long/clients/pages.test.ts runs the steps of this same list, and making it fails at a block that would be passed over.
   const pages = listPages();
@@ -37,12 +37,12 @@ describe('docs: what pages tell a reader to type', function () {
     ]);
   });
 
-  it('is run by the test that the list names', () => {
+  it('finds each page that is listed as tested elsewhere in the test file listed for it', () => {
     const forgotten = Object.entries(runElsewhere).filter(([page, test]) => !read(test).includes(page));
     assert.deepEqual(forgotten, []);
   });
 
-  it('has only commands and flags that there are, also where it is not run', () => {
+  it('uses only existing commands and flags, also on pages that are not run', () => {
     const problems = pages.flatMap(({ file, steps, excused, named }) =>
       [...steps, ...excused, ...named].flatMap(({ command, line }) =>
         checkGrammar(command).map((problem) => `${file}:${line}: ${problem}`),

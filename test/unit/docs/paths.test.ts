@@ -8,7 +8,7 @@ const read = (name: string): string => readFileSync(path.join(root, name), 'utf8
 
 describe('docs', () => {
   for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
-    it(`${page} names files that are there`, () => {
+    it(`${page} mentions only files that exist`, () => {
       const text = readFileSync(path.join(root, page), 'utf8');
       const named = [
         ...text.matchAll(/`((?:src|native|test|docs|crds|manifests|scripts|bench|web)\/[\w./-]+)`/g),

@@ -84,7 +84,7 @@ describe('documents/parse-yaml', () => {
     assert.deepEqual(read('{a: 1, <<: [{a: 2, b: 2}, {b: 3, c: 3}]}').value, { a: 1, b: 2, c: 3 });
   });
 
-  it('takes the unindented lines of quotes and brackets that Go parsers take', () => {
+  it('accepts unindented continuation lines in quotes and brackets, as Go parsers do', () => {
     assert.deepEqual(read('a:\n  b: "x\ny"\n  c: [\n  1,\n]\n').value, { a: { b: 'x y', c: [1] } });
   });
 });
@@ -154,14 +154,14 @@ describe('documents/to-json', () => {
 describe('documents/fields', () => {
   const open = (text: string): MapFieldReader => new MapFieldReader(parseDocument(text, 'f.yaml'));
 
-  it('gives text as typed, and takes yes for true', () => {
+  it('returns strings as typed, and parses yes as true', () => {
     const fields = open('a: {id: 0123, v: 1.10, e: }\nb: yes\nc: [010]\nd:');
     const found = [fields.textMap('a'), fields.flag('b'), fields.textList('c'), fields.list('d')];
     assert.deepEqual(found, [{ id: '0123', v: '1.10', e: '' }, true, ['010'], []]);
     fields.finish();
   });
 
-  it('refuses a key that was not asked for, even without a value', () => {
+  it('refuses an unexpected key, even without a value', () => {
     const fields = open('a:\n  enabeld:\n').map('a');
     fields.flag('enabled');
     assert.throws(() => fields.finish(), {

@@ -25,7 +25,7 @@ const texts = (prefix: string) =>
   );
 const record = <T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }) => fc.record(model, { noNullPrototype });
 
-describe('documents: spellings of one document give one result', function () {
+describe('documents: equivalent notations of a document give the same result', function () {
   this.timeout(60_000);
 
   it('in a manifest', () => {

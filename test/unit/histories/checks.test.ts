@@ -134,7 +134,7 @@ describe('histories: the checker', () => {
       );
     });
 
-  it('reports a cause that does not hold, and a state that the hosts do not have', () => {
+  it("reports a stated cause that is not true, and a reported state that differs from the hosts' state", () => {
     const conditions = [{ ...buildCondition('Ready'), status: 'False', reason: 'Evacuated' }] as const;
     const { observer } = new Story().set({
       member: 'n1',

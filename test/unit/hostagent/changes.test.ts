@@ -43,7 +43,7 @@ describe('the refresh of a replica', () => {
   const list = (isSampled: boolean) =>
     Array.fromAsync(listPossiblyChangedFiles(Readable.from(lines), () => isSampled));
 
-  it('compares the files that have lost their pair, except for their equal ranges', async () => {
+  it('compares the files that no longer match a counterpart, except for ranges known to be equal', async () => {
     assert.deepEqual(await list(false), [
       { path: 'b', equal: [] },
       {
@@ -56,7 +56,7 @@ describe('the refresh of a replica', () => {
     ]);
   });
 
-  it('also compares the sample', async () => {
+  it('also compares sampled files in full', async () => {
     assert.deepEqual(
       await list(true),
       ['a', 'b', 'c'].map((path) => ({ path, equal: [] })),
@@ -85,7 +85,7 @@ describe('a long copy', () => {
     [[60, 10, 2], 3],
     [[60, 40], 2],
   ] as const)
-    it(`ends the passes of a move after those of ${seconds.join(', ')} s`, async () => {
+    it(`stops the pre-copy passes of a move after passes of ${seconds.join(', ')} s`, async () => {
       let passes = 0;
       await repeatPrecopyPasses(clock, () =>
         Promise.resolve(void (nowMs += 1_000 * (seconds[passes++] ?? 99))),

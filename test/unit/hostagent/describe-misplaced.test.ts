@@ -12,7 +12,7 @@ describe('hostagent/volume/build-cannot-move-condition', () => {
       status: { conditions: [buildCondition('Placed', { reason }), buildCondition('InUse', { status })] },
     })?.reason;
 
-  it('takes Ready only from an unused volume that is not where its spec says', () => {
+  it('marks a volume as not Ready only if it is unused and cannot move to where its spec says', () => {
     assert.equal(say('CannotMove', 'False'), 'CannotMove');
     assert.equal(say('CannotMove', 'True'), undefined);
     assert.equal(say('Placed', 'False'), undefined);

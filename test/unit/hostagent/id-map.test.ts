@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
-import { chooseIdRange, chooseLargeIdRange, idCountFromOwnerGid, ownerGidOfIdRange, idMapFromOwner } from '../../../src/hostagent/id-map.ts';
+import {
+  chooseIdRange,
+  chooseLargeIdRange,
+  idCountFromOwnerGid,
+  ownerGidOfIdRange,
+  idMapFromOwner,
+} from '../../../src/hostagent/id-map.ts';
 
 const each = 65_536;
 const all = { base: 1_000_000, count: 4 * each };
 
 describe('hostagent/id-map', () => {
-  it('gives each volume ids of its own, and never the first ones', () => {
+  it('gives each volume its own ID range, and never the first range', () => {
     const taken = new Set<number>();
     for (const volume of ['a', 'b', 'c']) taken.add(chooseIdRange(all, volume, taken).base);
     assert.deepEqual(
@@ -21,12 +27,15 @@ describe('hostagent/id-map', () => {
     assert.deepEqual(chooseIdRange(small, 'a', new Set()), small);
   });
 
-  it('gives a large map consecutive free parts of the upper half, or refuses', () => {
+  it("gives a large ID map consecutive free ranges in the upper half of the host's IDs, or refuses", () => {
     const range = { base: all.base, count: 10 * each };
     const taken = new Set([range.base + 8 * each]);
     const own = chooseLargeIdRange(range, 2 * each + 1, taken);
     assert.deepEqual(own, { base: range.base + 5 * each, count: 3 * each });
-    assert.deepEqual(idMapFromOwner(range, own.base, idCountFromOwnerGid(own.base, ownerGidOfIdRange(own))), own);
+    assert.deepEqual(
+      idMapFromOwner(range, own.base, idCountFromOwnerGid(own.base, ownerGidOfIdRange(own))),
+      own,
+    );
     assert.throws(() => chooseLargeIdRange(range, 4 * each, taken), /no 262144 consecutive IDs are free/);
   });
 
@@ -38,7 +47,7 @@ describe('hostagent/id-map', () => {
     }
   });
 
-  it('leaves the upper half to large maps while the lower half has free parts', () => {
+  it("reserves the upper half of the host's IDs for large ID maps while the lower half has free ranges", () => {
     const range = { base: all.base, count: 1_000_000_000 };
     const taken = new Set<number>();
     for (let index = 0; index < 500; index++) taken.add(chooseIdRange(range, `v${index}`, taken).base);

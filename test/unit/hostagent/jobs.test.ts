@@ -51,7 +51,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual([begun, woken], [['a'], ['making a']]);
   });
 
-  it('throws once what a job threw, and begins again after that', async () => {
+  it("rethrows a job's error once, and then starts the job again", async () => {
     const { begun, end, ensure } = open();
     ensure('a');
     await settle();
@@ -62,7 +62,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual(begun, ['a', 'a']);
   });
 
-  it('does one thing at a time to the same volume, and tells all who wait', async () => {
+  it('serializes the jobs on a volume, and notifies all waiters', async () => {
     const { begun, end, ensure, woken } = open();
     ensure('a');
     await settle();
@@ -71,7 +71,7 @@ describe('hostagent/jobs', () => {
     assert.deepEqual([begun, woken], [['a'], ['making a', 'copying a']]);
   });
 
-  it('lets no more than so many work at the same time, in order', async () => {
+  it('limits the number of concurrent jobs, and starts them in order', async () => {
     const { begun, end, ensure } = open(1);
     for (const on of ['a', 'b', 'c']) ensure(on);
     await settle();
@@ -93,7 +93,7 @@ describe('hostagent/jobs', () => {
     assert.equal(find('making'), undefined);
   });
 
-  it('gives up a job that works or waits, and no other', async () => {
+  it('cancels a running or queued job without affecting other jobs', async () => {
     const { begun, ensure, jobs } = open(1);
     for (const on of ['a', 'b', 'c']) ensure(on);
     await settle();
@@ -114,7 +114,7 @@ describe('hostagent/jobs', () => {
     await jobs.ended();
   });
 
-  it('pauses longer and longer before it tries again what fails, however often it is asked', async () => {
+  it('retries a failing job with increasing backoff, however often it is requested', async () => {
     const clock = new FakeClock(0);
     const jobs = createJobs({ maxAtOnce: 1, clock, signal: new AbortController().signal });
     const triedAtMs: number[] = [];

@@ -103,7 +103,7 @@ function build(
 }
 
 describe('hostagent/member-part-agent', () => {
-  it('adds its part and leaves those of others alone', async () => {
+  it("adds this member's status entry, and does not change the entries of other members", async () => {
     const others = { status: { members: [{ name: 'm1', state: 'Errored' as const, message: 'x' }] } };
     const world = build(buildPool(others));
     assert.deepEqual(await world.run(), [
@@ -128,7 +128,7 @@ describe('hostagent/member-part-agent', () => {
     assert.equal(pool?.status?.members, undefined);
   });
 
-  it('does not mark its part as failed for an API error', async () => {
+  it("does not mark this member's status entry as failed for an API error", async () => {
     const world = build(buildPool(), { failure: apiError('ServiceUnavailable', 'no quorum') });
     await assert.rejects(world.run(), /no quorum/);
     const pool = await world.clusterApi.get(storagePools, name);
@@ -139,21 +139,21 @@ describe('hostagent/member-part-agent', () => {
   const metadata = { ...buildPool().metadata, deletionTimestamp };
   const members = [{ name: 'm2', state: 'Created' as const }];
 
-  it('keeps its part while a deletion is blocked, and makes it again where it is lost', async () => {
+  it("keeps the local resource while the object's deletion is blocked, and recreates it if it is missing", async () => {
     const used = { ...unused, status: 'True' as const, reason: 'DeletionBlocked' };
     const world = build(buildPool({ metadata, status: { conditions: [used] } }));
     const [part] = (await world.run()) ?? [];
     assert.deepEqual([part?.state, world.tornDown, world.held.size], ['Created', [], 1]);
   });
 
-  it('tears its part down when nothing uses it, then takes its entry away', async () => {
+  it("removes the local resource once it is unused, and then removes this member's status entry", async () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
       held: { uid: 'p1' },
     });
     assert.deepEqual([await world.run(), world.tornDown, world.held.size], [[], ['default p1'], 0]);
   });
 
-  it('keeps its part while something runs on it, whatever refers to it by now', async () => {
+  it('keeps the local resource while an instance runs on it, regardless of current references', async () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
       held: { uid: 'p1' },
       isCarrying: true,
@@ -210,7 +210,7 @@ describe('hostagent/member-part-agent', () => {
   });
 });
 
-describe('hostagent/member-part-agent: what concerns a member', () => {
+describe('hostagent/member-part-agent: which changes trigger a reconcile on a member', () => {
   const before = {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Network',

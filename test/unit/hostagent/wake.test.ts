@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { watchNicNetworks, watchInstanceReferences } from '../../../src/hostagent/watch-instance-references.ts';
+import {
+  watchNicNetworks,
+  watchInstanceReferences,
+} from '../../../src/hostagent/watch-instance-references.ts';
 import type { HostAgentDeps } from '../../../src/hostagent/host-agent-deps.ts';
 import { createInformers, type AgentInformers } from '../../../src/hostagent/informers.ts';
 import { createDnsNamesLoop } from '../../../src/hostagent/loops/directory-loop.ts';
@@ -61,7 +64,7 @@ function describePasses(
   follow: (informers: AgentInformers, clock: FakeClock) => KeyStream,
   cases: readonly Case[],
 ): void {
-  describe(`hostagent: passes over ${title}`, () => {
+  describe(`hostagent: which changes trigger reconciles of ${title}`, () => {
     for (const { name, prepare, change, passes } of cases) {
       it(name, async () => {
         const clock = new FakeClock();
@@ -191,29 +194,33 @@ describePasses(
   ],
 );
 
-describePasses('instances', (informers, clock) => watchInstanceReferences(informers, { clock, memberName: 'a' }), [
-  {
-    name: 'an image: its user',
-    change: ({ images }) => images.put(buildImage('red')),
-    passes: ['default/red'],
-  },
-  {
-    name: 'a profile: its user',
-    change: ({ profiles }) => profiles.put(buildProfile('red', { generation: 2 })),
-    passes: ['default/red'],
-  },
-  {
-    name: 'a network: its user',
-    change: ({ networks }) => networks.put(buildNetwork('red', { generation: 2 })),
-    passes: ['default/red'],
-  },
-  {
-    name: 'a volume: its user, and an instance that is not ready',
-    prepare: ({ instances }) => instances.put(buildInstance('new')),
-    change: ({ volumes }) => volumes.put(buildVolume('red')),
-    passes: ['default/new', 'default/red'],
-  },
-]);
+describePasses(
+  'instances',
+  (informers, clock) => watchInstanceReferences(informers, { clock, memberName: 'a' }),
+  [
+    {
+      name: 'an image: its user',
+      change: ({ images }) => images.put(buildImage('red')),
+      passes: ['default/red'],
+    },
+    {
+      name: 'a profile: its user',
+      change: ({ profiles }) => profiles.put(buildProfile('red', { generation: 2 })),
+      passes: ['default/red'],
+    },
+    {
+      name: 'a network: its user',
+      change: ({ networks }) => networks.put(buildNetwork('red', { generation: 2 })),
+      passes: ['default/red'],
+    },
+    {
+      name: 'a volume: its user, and an instance that is not ready',
+      prepare: ({ instances }) => instances.put(buildInstance('new')),
+      change: ({ volumes }) => volumes.put(buildVolume('red')),
+      passes: ['default/new', 'default/red'],
+    },
+  ],
+);
 
 describePasses('zones', ({ zones, ports }, clock) => changedDnsZoneKeys(zones, ports, clock), [
   {

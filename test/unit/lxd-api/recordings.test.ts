@@ -28,7 +28,7 @@ describe("LXD's API: recorded output", () => {
     return { begin, run, sizesIn };
   }
 
-  it("keeps and records a project's output while the running commands of another use all that they may", () => {
+  it("records a project's output while another project's running commands reach their output limit", () => {
     const { begin, run, sizesIn } = open();
     run('b', line);
     const held = [...begin('a', full), ...begin('a', full)];

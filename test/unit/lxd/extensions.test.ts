@@ -26,7 +26,7 @@ describe("the extensions of LXD's API", () => {
     );
   });
 
-  it('accepts the unset struct of a later client, and refuses one with a value by name', () => {
+  it('accepts an empty struct from a newer client, and refuses a non-empty struct, naming its field', () => {
     new Body({ source: { name: '', refresh: false, secrets: null } }).finish();
     assert.throws(() => new Body({ source: { name: 'a' } }).finish(), /"source" is not supported/);
   });

@@ -40,7 +40,12 @@ const known = {
   addresses: ['[::]:8443'],
 };
 
-function read(name: keyof typeof forms, text: string, stored: object = {}, more: Partial<TranslationContext> = {}) {
+function read(
+  name: keyof typeof forms,
+  text: string,
+  stored: object = {},
+  more: Partial<TranslationContext> = {},
+) {
   const crd = load(readFileSync(new URL(`../../../crds/${name}.yaml`, import.meta.url), 'utf8'));
   const schema = valueAt(crd, ['spec', 'versions', '0', 'schema', 'openAPIV3Schema']) as Schema;
   const kind = {

@@ -13,7 +13,7 @@ describe('lxd/network-settings', () => {
     ['user.note', 'ours'],
   ];
   for (const [key, text, target] of cases) {
-    it(`gives back ${key}=${text}, and nothing before it is set`, () => {
+    it(`reads back ${key}=${text}, and returns nothing before it is set`, () => {
       assert.equal(formatSetting({ type: 'bridge' }, key, target), '');
       assert.equal(
         formatSetting(withSettings({ type: 'bridge' }, new Map([[key, text]]), target), key, target),
@@ -28,7 +28,7 @@ describe('lxd/network-settings', () => {
     assert.deepEqual([ipv4?.dhcpExpirySeconds, peers], [7_200, undefined]);
   });
 
-  it('refuses a member for whom nothing is set', () => {
+  it('refuses --target if no member-specific key is given', () => {
     for (const values of [{}, { 'bridge.mtu': '1400', 'ipv4.nat': 'true' }])
       assert.throws(
         () => withSettings({ type: 'bridge' }, new Map(Object.entries(values)), 'n1'),

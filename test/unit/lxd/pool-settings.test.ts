@@ -18,7 +18,7 @@ describe('lxd/pool-settings', () => {
     assert.deepEqual(readPoolSettings(config), { config });
   });
 
-  it('finds the file of a Ceph cluster, and parts a file system from the path in it', () => {
+  it('finds the config file of a Ceph cluster, and splits a CephFS source into file system and path', () => {
     assert.deepEqual(
       readPoolSettings({ 'cephfs.cluster_name': 'east', 'cephfs.path': 'files/a/b', 'ceph.osd.pg_num': '8' }),
       {
@@ -43,7 +43,7 @@ describe('lxd/pool-settings', () => {
       assert.throws(() => readPoolSettings({ 'nfs.export': given }), /must be SERVER:\/PATH/);
   });
 
-  it('refuses by name what it does not know', () => {
+  it('refuses an unknown setting, and names it in the error', () => {
     assert.throws(() => readPoolSettings({ 'source.wipe': 'true' }), /no setting "source.wipe"/);
     assert.throws(
       () => readPoolSettings({ 'lvm.use_thinpool': 'maybe' }),

@@ -15,7 +15,7 @@ const translateObjects = (preseed: Parameters<typeof translatePreseed>[0], membe
   translatePreseed(preseed, member, () => undefined).map(({ object }) => object);
 
 describe('cli/init/translateProxyKeys', () => {
-  it('takes the forms that LXD takes', () => {
+  it('accepts the proxy value formats that LXD accepts', () => {
     assert.deepEqual(
       translate({
         'core.proxy_http': 'squid:3128',
@@ -33,9 +33,12 @@ describe('cli/init/translateProxyKeys', () => {
     assert.deepEqual(secret?.data, { username: btoa('ann'), password: btoa('p@ss') });
   });
 
-  it('sends no login to a proxy that it was not given for', () => {
+  it("does not send one proxy's credentials to another proxy", () => {
     const check = (stored: object, https: string): void =>
-      checkSharedProxyCredentials(stored, translateProxyKeys(new Map([['core.proxy_https', https]])) ?? { proxy: {} });
+      checkSharedProxyCredentials(
+        stored,
+        translateProxyKeys(new Map([['core.proxy_https', https]])) ?? { proxy: {} },
+      );
     const withLogin = { http: 'http://a:3128', credentialsSecretName: 'proxy-credentials' };
     assert.throws(() => check(withLogin, 'b:3128'), /set both keys in one command/);
     assert.throws(() => check({ http: 'http://a:3128' }, 'ann:x@b:3128'), /set both keys in one command/);

@@ -7,7 +7,7 @@ import { translateInstance } from '../../../src/lxd/translate-instance.ts';
 import { translateNetwork } from '../../../src/lxd/translate-network.ts';
 import { translatePool } from '../../../src/lxd/translate-pool.ts';
 
-describe('cli: the objects of LXD', () => {
+describe('cli: translating LXD objects', () => {
   for (const [kind, name, mapped] of [
     ['instance', 'a--b', /^a--b$/],
     ['volume', 'My_Data.1', /^my-data-1$/],
@@ -130,7 +130,7 @@ describe('cli: the objects of LXD', () => {
     ['/dev/sdb', undefined],
     ['0b1f-uuid', undefined],
   ] as const) {
-    it(`never puts a pool into the old one at ${source}`, () => {
+    it(`never places the new pool inside LXD's pool at ${source}`, () => {
       const { spec } =
         translatePool({ name: 'p', driver: 'btrfs', memberConfigs: { n1: { source } } }, 'p', String) ??
         assert.fail();

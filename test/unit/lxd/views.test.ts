@@ -62,7 +62,7 @@ describe('lxd/views/parse-filter', () => {
   for (const [filter, wanted] of filters)
     it(`"${filter}" is ${wanted}`, () => assert.equal(parseFilter(filter)(view), wanted));
 
-  it('refuses what is no filter', () => {
+  it('refuses an invalid filter expression', () => {
     for (const text of ['name', 'name is web', 'name eq a name eq b', 'name eq a and'])
       assert.throws(() => parseFilter(text), /Invalid filter/);
   });

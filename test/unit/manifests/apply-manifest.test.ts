@@ -70,7 +70,7 @@ describe('manifests/apply-manifest', () => {
     });
   });
 
-  it('takes back by force what a user has changed', async () => {
+  it('force-applies fields that a user has changed', async () => {
     const clusterApi = new OneObjectApi();
     clusterApi.owned = ['.data.x'];
     await apply(clusterApi, target({ x: '1' }), signal);
@@ -93,7 +93,7 @@ describe('manifests/apply-manifest', () => {
     assert.deepEqual(clusterApi.stored?.data, { x: '2' });
   });
 
-  it('does not make again what a user has deleted, where the file is only a seed', async () => {
+  it('does not recreate an object of a seed manifest that a user has deleted', async () => {
     const clusterApi = new OneObjectApi();
     const seed = target({ x: '1' }, { policy: 'seed', isKnown: true });
     assert.equal(await apply(clusterApi, seed, signal), 'deleted-by-user');

@@ -31,7 +31,7 @@ describe('manifests/git', () => {
       ['Nothing', 'ConfigMap', undefined, true],
     ] as const;
     for (const [prune, kind, desired, want] of cases) {
-      it(`${want ? 'spares' : 'prunes'} a ${kind} that says ${desired ?? 'nothing'} under ${prune}`, () => {
+      it(`${want ? 'spares' : 'prunes'} a ${kind} marked ${desired ?? 'nothing'} under the prune policy ${prune}`, () => {
         assert.equal(
           isExemptFromPruning({ prune }, build(kind, { annotations: { 'muster.dev/prune': desired } })),
           want,
@@ -90,7 +90,7 @@ describe('manifests/git', () => {
       apiVersion: 'apiextensions.k8s.io/v1',
     });
 
-    it('marks objects as its own, whatever they say, and puts them into its namespace', async () => {
+    it('marks objects as owned by the GitRepository, overriding their metadata, and sets their namespace', async () => {
       const claims = {
         labels: { 'muster.dev/git-repository': 'x' },
         annotations: { 'muster.dev/manifest': 'x/x' },
@@ -165,7 +165,7 @@ describe('manifests/git', () => {
         assert.equal(await data(schema), 1);
     });
 
-    it('names no line of what kustomize has built', async () => {
+    it('reports no line numbers for kustomize output', async () => {
       const { problems } = await plan([build('Thing')], true);
       assert.deepEqual(problems.map(formatDiagnostic), [
         'a.yaml: Thing a: this cluster has no such kind in v1',
@@ -188,7 +188,7 @@ describe('manifests/git', () => {
     });
   });
 
-  describe('the spec', () => {
+  describe('validation of the GitRepository spec', () => {
     const kind = readDefinitions().find((one) => one.kind.kind === 'GitRepository')?.kind ?? assert.fail();
     const isTaken = (spec: object): boolean => {
       const object = {

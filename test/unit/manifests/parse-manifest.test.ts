@@ -33,7 +33,7 @@ describe('manifests/parse-manifest', () => {
     ]);
   });
 
-  it('copies what is named by an alias', () => {
+  it('expands YAML aliases into copies', () => {
     const [found] = read(`${object('a')}data: &d {x: '1'}\nbinaryData: *d\n`).objects;
     assert.deepEqual(found?.['data'], found?.['binaryData']);
     assert.notEqual(found?.['data'], found?.['binaryData']);
@@ -102,7 +102,7 @@ describe('manifests/parse-manifest', () => {
     });
   }
 
-  it('warns of what earlier releases dropped in silence', () => {
+  it('warns of manifest content that earlier releases silently ignored', () => {
     const files = { 'b.yaml': 'kind: List\nitems: []\nmetdata: {}', 'c.YAML': object('c') };
     const content = Buffer.from(`# Gr\u00fc\u00dfe\n${object('a')}status: {x: 1}\n`, 'latin1');
     const { places, problems, warnings } = read(content, files);

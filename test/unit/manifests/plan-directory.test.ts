@@ -23,7 +23,7 @@ function plan(files: Record<string, string>, before: Record<string, ObjectRef[]>
 }
 
 describe('manifests/plan-directory', () => {
-  it('applies what others need first', () => {
+  it('applies dependencies before their dependents', () => {
     const files = {
       'a.yaml': `${manifest('Instance', 'i')}---\n${manifest('Other', 'o')}`,
       'b.yaml': `${manifest('Image', 'm')}---\n${manifest('Namespace', 'n')}---\n${manifest('StoragePool', 's')}`,
@@ -31,7 +31,7 @@ describe('manifests/plan-directory', () => {
     assert.deepEqual(plan(files).apply, ['Namespace n', 'StoragePool s', 'Image m', 'Other o', 'Instance i']);
   });
 
-  it('prunes what vanished, users before what they use', () => {
+  it('prunes removed objects, dependents before their dependencies', () => {
     const before = {
       'a.yaml': [ref('Image', 'm'), ref('Instance', 'i'), ref('Profile', 'p')],
       'b.yaml': [ref('Network', 'x')],
@@ -49,7 +49,7 @@ describe('manifests/plan-directory', () => {
     assert.deepEqual(plan({ 'b.yaml': manifest('Image', 'm') }, before).prune, []);
   });
 
-  it('leaves alone what a broken file held, and continues with the rest', () => {
+  it('keeps the objects of an invalid file, and applies the other files', () => {
     const before = { 'a.yaml': [ref('Image', 'm')], 'b.yaml': [ref('Image', 'old')] };
     assert.deepEqual(plan({ 'a.yaml': '\tbroken', 'b.yaml': manifest('Image', 'new') }, before), {
       apply: ['Image new'],
@@ -59,7 +59,7 @@ describe('manifests/plan-directory', () => {
     });
   });
 
-  it('does not let a good file take over what a broken one held', () => {
+  it('does not let a valid file take over the objects of an invalid file', () => {
     const before = { 'a.yaml': [ref('Image', 'm')] };
     const planned = plan({ 'a.yaml': '\tbroken', 'b.yaml': manifest('Image', 'm') }, before);
     assert.deepEqual([planned.apply, planned.prune, planned.problems], [[], [], ['a.yaml:1', 'b.yaml:1']]);

@@ -45,7 +45,7 @@ function buildApi() {
 }
 
 describe('createCrdSync', () => {
-  it('applies what is missing, and nothing more in the next terms', async () => {
+  it('applies missing CRDs, and does not reapply them in later leader terms', async () => {
     const { state, clusterApi } = buildApi();
     for (let term = 1; term <= 3; term += 1) {
       const sync = createCrdSync({ clusterApi, logger: silentLogger, featureLevel: 1 });
@@ -64,7 +64,7 @@ describe('createCrdSync', () => {
     assert.equal(state.applied, 2);
   });
 
-  it('puts back what a user has changed', async () => {
+  it("reverts a user's change to a CRD", async () => {
     const { state, clusterApi } = buildApi();
     await createCrdSync({ clusterApi, logger: silentLogger, featureLevel: 1 })([define('a thing')], never);
     state.stored = state.stored.map((stored) => ({

@@ -6,7 +6,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { syncDirectory } from '../../../src/manifests/sync-directory.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
-describe('manifests: a seed', () => {
+describe('manifests: an object of a seed (apply-once) manifest', () => {
   const files = [{ file: 'a.yaml', text: '{apiVersion: v1, kind: ConfigMap, metadata: {name: seed}}' }];
   const source = { id: 'default', directory: '/seeds', policy: 'seed' as const, files };
   const stored = new Map<string, KubernetesObject>();
@@ -35,7 +35,7 @@ describe('manifests: a seed', () => {
   }
 
   for (const fault of ['cut off', 'refused'] as const) {
-    it(`is made after a first try that was ${fault}`, async () => {
+    it(`is created on retry after a first attempt that was ${fault}`, async () => {
       await Promise.allSettled([sync(fault)]);
       assert(!stored.has('seed'));
       await sync();

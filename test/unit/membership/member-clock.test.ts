@@ -16,7 +16,8 @@ function jumpBy(skewMs: number) {
   const host = { ...systemClock, now: () => startMs, monotonicMs: () => 0 };
   const clock = new MemberClock(host, startMs);
   host.now = () => startMs + skewMs;
-  const read = () => [nowLowerBound(clock), clock.now(), nowUpperBound(clock)].map((ms) => (ms - startMs) / dayMs);
+  const read = () =>
+    [nowLowerBound(clock), clock.now(), nowUpperBound(clock)].map((ms) => (ms - startMs) / dayMs);
   return { clock, host, read };
 }
 
@@ -29,7 +30,7 @@ describe("a member's clock", () => {
     assert.deepEqual([read(), clock.read().trust], [[0, 0, 0], 'outvoted']);
   });
 
-  it('erases by the earlier time and promises by the later one, until a jump is confirmed', () => {
+  it('uses the earlier time for deletions and the later time for guarantees, until a clock jump is confirmed', () => {
     for (const days of [40, -40]) {
       const { clock, host, read } = jumpBy(days * dayMs);
       clock.leaveUnconfirmed();
@@ -45,7 +46,7 @@ describe("a member's clock", () => {
     assert.deepEqual(read(), [0, 0, 0]);
   });
 
-  it('accounts for a stop by the uptime, and for a reboot of up to an hour', () => {
+  it("verifies musterd's downtime against the host's uptime, and tolerates a reboot of up to an hour", () => {
     const record = { timeMs: 0, bootId: 'a', uptimeMs: 0 };
     assert.equal(estimateTimeAtStartup(record, { timeMs: dayMs, bootId: 'a', uptimeMs: dayMs }), dayMs);
     assert.equal(estimateTimeAtStartup(record, { timeMs: dayMs, bootId: 'a', uptimeMs: 5 }), 5);

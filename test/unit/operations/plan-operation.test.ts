@@ -205,7 +205,7 @@ describe('operations/plan-operation', () => {
     });
   }
 
-  describe('with a copy that it has created', () => {
+  describe('a Copy operation that has created its target', () => {
     const copying = { action: 'Copy', to: { name: 'b' } } as const;
     const buildCopy = (generation: number, condition: string): Instance => {
       const { metadata, ...rest } = buildInstance('b', {
@@ -221,16 +221,16 @@ describe('operations/plan-operation', () => {
       return step?.kind === 'end' && step.phase;
     };
 
-    it('keeps it when the original is deleted', () => {
+    it('keeps the copy when the original is deleted', () => {
       assert.equal(end(undefined, buildCopy(1, 'Ready')), 'Succeeded');
     });
 
-    it('keeps it once a user has changed it, even if it does not start', () => {
+    it('keeps the copy once a user has changed it, even if it does not start', () => {
       assert.equal(end(build(), buildCopy(1, 'Stalled')), 'Failed');
       assert.equal(end(build(), buildCopy(2, 'Stalled')), 'Succeeded');
     });
 
-    it('deletes it as the requester, because its annotation can be forged', async () => {
+    it("deletes the copy with the requester's permissions, because its annotation can be forged", async () => {
       const own = new MemoryClusterApi([buildCopy(1, 'Stalled')]);
       const requester = new MemoryClusterApi([]);
       requester.delete = () => Promise.reject(apiError('Forbidden', 'may not delete'));

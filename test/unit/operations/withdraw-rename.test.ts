@@ -17,7 +17,10 @@ describe('operations/roll-back-failed-rename', () => {
   ] as const)
     it(name, async () => {
       const clusterApi = new MemoryClusterApi([heir, ...others]);
-      const isWithdrawn = await rollBackFailedRename({ clusterApi, signal: new AbortController().signal }, heir);
+      const isWithdrawn = await rollBackFailedRename(
+        { clusterApi, signal: new AbortController().signal },
+        heir,
+      );
       assert.deepEqual(
         [isWithdrawn, (await clusterApi.get(instances, heir.metadata)) === undefined],
         [want, want],

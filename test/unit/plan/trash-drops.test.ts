@@ -35,7 +35,7 @@ function plan(poolSpec: object, spec: object) {
     .join();
 }
 
-describe('plan: the trash items that a new disk pushes out', () => {
+describe('plan: the trash items that are purged to free space for a new disk', () => {
   const thick = { driver: 'lvm', lvm: { provisioning: 'Thick' } };
   const from = { kind: 'Snapshot', name: 'monday' };
   for (const [what, pool, spec, expected] of [

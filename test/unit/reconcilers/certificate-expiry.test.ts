@@ -14,7 +14,7 @@ describe('reconcilers: expiry of a certificate', () => {
     { leftDays: 0, status: 'False', reason: 'Expired' },
   ];
   for (const { leftDays, status, reason } of cases) {
-    it(`says ${reason} ${leftDays} days before the end`, () => {
+    it(`reports ${reason} ${leftDays} days before expiry`, () => {
       const conditionText = evaluateExpiry('it', endMs, endMs - leftDays * dayMs);
       assert.deepEqual([conditionText.status, conditionText.reason], [status, reason]);
       assert.match(conditionText.message, /2030-06-01/);

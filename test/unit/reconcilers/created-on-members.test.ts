@@ -9,7 +9,7 @@ import { describeOutcome } from '../../support/build-objects.ts';
 const part = (name: string, state: string, message?: string): MemberPart => ({ name, state, message });
 
 describe('reconcilers/created-on-members', () => {
-  it('calls it being created for ten seconds, while some online members have it and others are at work', () => {
+  it('reports an object as being created for ten seconds, while some online members are still creating it', () => {
     const ask = (ageMs: number, ...members: readonly MemberPart[]): boolean =>
       isBeingCreated(
         { metadata: { creationTimestamp: '1970-01-01T00:00:00Z' }, status: { members } },

@@ -99,16 +99,17 @@ for (const kind of Object.keys(disks))
     const identityAfter = (...asked: [KubernetesObject[]?, object?]) =>
       identityOf({ ...restore([first], ...asked).object.metadata, uid: 'later' });
 
-    it('goes to the object that replaces it', () => assert.equal(identityAfter(), record.identity));
+    it('is inherited by the object that replaces the original', () =>
+      assert.equal(identityAfter(), record.identity));
 
-    it('goes to no copy, and to no other object with its name', () => {
+    it('is not inherited by a copy, or by another object with the same name', () => {
       assert.equal(identityAfter([], { to: { name: 'copy' } }), 'later');
       assert.equal(identityAfter([renamed]), 'later');
       assert.equal(identityAfter([namesake], { overwrite: true }), 'later');
       assert.equal(identityOf({ ...renamed.metadata, name: 'copy', uid: 'later' }), 'later');
     });
 
-    it('decides whose record it is, once its name is reused', () => {
+    it('determines which object a record belongs to after the name is reused', () => {
       assert.equal(matchRecordedIdentity(record, 'main', [renamed, namesake]), 'own');
       assert.equal(matchRecordedIdentity(record, 'db', [renamed, namesake]), undefined);
       assert.equal(matchRecordedIdentity(record, 'db', [namesake]), 'namesake');

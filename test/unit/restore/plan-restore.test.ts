@@ -7,7 +7,11 @@ import type { KubernetesObject, ObjectMeta } from '../../../src/api/meta.ts';
 import { checkSpace } from '../../../src/restore/plan/check-space.ts';
 import { planRestore } from '../../../src/restore/plan/plan-restore.ts';
 import type { Item } from '../../../src/restore/sources/read-contents.ts';
-import type { RestorePlanFacts, RestorePlan, RestoreRequest } from '../../../src/restore/plan/restore-plan.ts';
+import type {
+  RestorePlanFacts,
+  RestorePlan,
+  RestoreRequest,
+} from '../../../src/restore/plan/restore-plan.ts';
 import {
   buildImage,
   buildInstance,
@@ -275,7 +279,7 @@ describe('planRestore', () => {
     assert.deepEqual([devices, dnsAliases], [{ data: copied, eth0, port: { type: 'none' } }, undefined]);
   });
 
-  it('keeps labels, but not an owner or the marks of a manager', () => {
+  it('keeps labels, but drops owner references and the markers of managing tools', () => {
     const labels = { app: 'shop', 'muster.dev/instance-set': 'web', 'muster.dev/git-repository': 'main' };
     const ownerReferences = [{ apiVersion, kind: 'InstanceSet', name: 'web', uid: '1', controller: true }];
     assert.deepEqual(
@@ -339,7 +343,7 @@ describe('checkSpace', () => {
   it('accepts new disks that fit, and stages them one at a time', () => assert.doesNotThrow(check({}, 2)));
   it('adds up the disks of a pool', () =>
     assert.throws(check({ to: { pool: 'small' } }, 9), /in pool small on a: 2\S* ?GiB needed/));
-  it('takes the space of trash items, but not that of a stray', () => {
+  it('counts the space of trash items as available, but not that of orphaned instances', () => {
     const [stray, item] = (['Stray', 'Deleted'] as const).map((reason) => ({
       ...buildTrashItem(reason, { reason, pool: 'small', member: 'a' }),
       status: { usedBytes: 9 * gibibyte },

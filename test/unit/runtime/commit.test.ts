@@ -61,7 +61,7 @@ describe('runtime/commit', () => {
     assert.deepEqual(requests, [{ name, patch, options: { fieldManager: 'test' } }]);
   });
 
-  it('refuses a pass that changed both', async () => {
+  it('refuses a reconcile that changed both the status and the rest of the object', async () => {
     await assert.rejects(
       requestsOf((draft) => {
         draft.spec.size = 2;

@@ -110,7 +110,7 @@ describe('runtime/create-informer', () => {
     assert.deepEqual(log, ['list 0', 'watch 1', 'watch 17']);
   });
 
-  it('lists again when history is gone, and tells only what differs', async () => {
+  it('relists when the watch history is compacted, and emits only the differences', async () => {
     const { clock, log, news } = start([
       { list: ['a@1', 'b@1'] },
       { watch: [apiError('Expired', 'too old')] },
@@ -121,7 +121,7 @@ describe('runtime/create-informer', () => {
     assert.deepEqual(news.slice(2), ['n/c ->9', 'n/b 1>-']);
   });
 
-  it('keeps its objects and its place while the API does not answer, with growing pauses', async () => {
+  it('keeps its cache and resourceVersion while the API is unreachable, and retries with backoff', async () => {
     const lost = apiError('ServiceUnavailable', 'no answer');
     const { clock, informer, log } = start([
       { list: lost },

@@ -46,7 +46,7 @@ const keysOf = (count: number): string[] => Array.from({ length: count }, (_, in
 const repeated = (count: number): string[] => Array.from({ length: count }, () => 'a/x');
 
 describe('runtime/debounced-own-keys', () => {
-  it('passes the first creations of a burst at once, and the others in order when it ends', async () => {
+  it('emits the first creations of a burst immediately, and the rest in order when the burst ends', async () => {
     const { clock, passed, send } = start();
     await send(keysOf(100), 0);
     assert.deepEqual(passed, keysOf(16));
@@ -94,7 +94,7 @@ describe('runtime/debounced-own-keys', () => {
     assert.deepEqual(passed, ['a/other']);
   });
 
-  it('passes nothing after the stop', async () => {
+  it('emits no key after it is stopped', async () => {
     const { clock, passed, send, stop } = start();
     await send(keysOf(20), 0);
     stop.abort();

@@ -41,7 +41,7 @@ function collect(stream: KeyStream) {
 }
 
 describe('runtime/key-stream', () => {
-  it('gives what an informer holds, then what changes, until the signal aborts', () => {
+  it("emits the keys of an informer's cached objects, then of changed objects, until the signal aborts", () => {
     const { informer, change, subscribers } = buildInformer('a', 'b');
     const { keys, stop } = collect(ownKeys(informer));
     change('c');
@@ -67,7 +67,7 @@ describe('runtime/key-stream', () => {
     assert.deepEqual(keys.slice(3), ['n/c', 'all']);
   });
 
-  it('looks for keys once for each burst that matters, and at its end', async () => {
+  it('computes the keys once per burst of relevant changes, at the end of the burst', async () => {
     const clock = new FakeClock();
     const { informer, change } = buildInformer();
     const waiting = ['n/x'];

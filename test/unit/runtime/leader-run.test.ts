@@ -56,7 +56,7 @@ describe('runtime/leader-run', () => {
     assert.equal(listeners.size, 0);
   });
 
-  it('leaves a run behind that does not stop, and leads the next term', async () => {
+  it('abandons a leader task that does not stop, and still leads in the next term', async () => {
     const terms: number[] = [];
     const { lead, stop, done, clock } = start(async (term, signal) => {
       terms.push(term);
@@ -73,7 +73,7 @@ describe('runtime/leader-run', () => {
     await done;
   });
 
-  it('starts a run again that failed while its term continues', async () => {
+  it('restarts a leader task that fails during its term', async () => {
     const log: number[] = [];
     const { clock, lead, stop, done } = start((term) => {
       log.push(term);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { apiError } from '../../../src/api/api-error.ts';
 import { retryDuringElection } from '../../../src/runtime/retry-during-election.ts';
 
-describe('cli: a step that meets an election', () => {
+describe('cli: a request made during a leader election', () => {
   const failingWith = (errors: Error[]) => (): Promise<string> => {
     const error = errors.shift();
     return error === undefined ? Promise.resolve('done') : Promise.reject(error);

@@ -81,7 +81,7 @@ describe('runtime/work-queue', () => {
     assert.deepEqual(seen, ['a@0', 'b@0', 'a@0']);
   });
 
-  it('has a spare worker for a namespace while another holds all others', async () => {
+  it('keeps a spare worker for a namespace while another namespace occupies all other workers', async () => {
     const { queue, seen } = start(() => new Promise(() => undefined), 2, 2);
     for (const key of ['red/a', 'red/b', 'red/c', 'blue/a', 'blue/b', 'green/a', 'grey/a']) queue.add(key);
     await turn();

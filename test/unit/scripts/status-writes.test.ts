@@ -37,11 +37,11 @@ describe('lint: a client never writes a status', function () {
   ];
 
   for (const file of ['src/cli/main.ts', 'web/views/sections.ts', 'src/membership/client/address.ts'])
-    it(`rejects each way to write one in ${file}`, async () => {
+    it(`rejects each form of status write in ${file}`, async () => {
       assert.deepEqual(await findRejected(file, lines), [1, 2, 3, 4]);
     });
 
-  it('allows them in controllers', async () => {
+  it('allows status writes in controllers', async () => {
     assert.deepEqual(await findRejected('src/controllers/member.ts', lines), []);
   });
 });

@@ -20,7 +20,7 @@ describe('subresources/find-absent-mount', () => {
     assert.equal(findAbsentMount([scratch], { action: 'get', path: '/scratch/x' }), '/scratch');
   });
   for (const [work, isMissed] of cases) {
-    it(`finds ${isMissed ? 'it' : 'none'} for ${work.action} ${work.path}`, () => {
+    it(`looks for an unmounted volume, and finds ${isMissed ? 'it' : 'none'} for ${work.action} ${work.path}`, () => {
       assert.equal(findAbsentMount([volume], work), isMissed ? volume.path : undefined);
     });
   }

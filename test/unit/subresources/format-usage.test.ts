@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { formatUsage } from '../../../src/subresources/metrics/format-usage.ts';
 
 describe('subresources/metrics/format-usage', () => {
-  it('has the figures of each instance by the names of LXD', () => {
+  it("exports each instance's usage under LXD's metric names", () => {
     const traffic = { bytes: 7, packets: 1, errors: 0, dropped: 0 };
     const web = {
       namespace: 'shop',

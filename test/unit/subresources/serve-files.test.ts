@@ -30,12 +30,12 @@ async function push(status: InstanceStatus): Promise<void> {
 describe('subresources: a file that is pushed', () => {
   const move = { to: 'n2', reason: 'Requested' } as const;
 
-  it('is acknowledged while the last copy of a move is still to come', () =>
+  it('is acknowledged before the final sync of an instance move begins', () =>
     push({ ...here, move: { ...move, phase: 'Copying' } }));
 
-  it('is not acknowledged once the last copy has begun', () =>
+  it('is not acknowledged once the final sync of an instance move has begun', () =>
     assert.rejects(push({ ...here, move: { ...move, phase: 'Finishing' } }), /moved during the request/));
 
-  it('is not acknowledged when the instance has left', () =>
+  it('is not acknowledged if the instance has moved to another member', () =>
     assert.rejects(push({ member: 'n2', epoch: 2 }), /moved during the request/));
 });

@@ -4,7 +4,7 @@ import type { Host } from '../../../src/hostagent/host.ts';
 import { createTransferSubresources } from '../../../src/subresources/serve-transfer.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-describe('subresources/serve-transfer: a machine that is offered to a link', () => {
+describe('subresources/serve-transfer: a VM that is offered to a linked cluster', () => {
   const object = {
     metadata: { name: 'db', uid: 'u' },
     spec: { hold: 'run', live: { step: 'Send', cluster: 'rome' } },
@@ -26,8 +26,10 @@ describe('subresources/serve-transfer: a machine that is offered to a link', () 
     } as unknown as SubresourceRequest); // all that is looked at until then
   }
 
-  it('is sent to that link', () => assert.rejects(fetchAs('rome', ['rome']), /it is sent/));
-  it('is sent to no other', () => assert.rejects(fetchAs('oslo', ['rome', 'oslo']), /not moving live/));
-  it('is not sent when the link has lost liveMoves since', () =>
+  it('is sent to the cluster to which it was offered', () =>
+    assert.rejects(fetchAs('rome', ['rome']), /it is sent/));
+  it('is not sent to any other linked cluster', () =>
+    assert.rejects(fetchAs('oslo', ['rome', 'oslo']), /not moving live/));
+  it("is not sent if the link's liveMoves permission has since been revoked", () =>
     assert.rejects(fetchAs('rome', []), /requires spec.liveMoves/));
 });

@@ -9,7 +9,7 @@ function read(typed: Record<string, string>, namespace?: string) {
 }
 
 describe('the filters of the audit page', () => {
-  it('take a name as the rows show it', () => {
+  it('accept a name in the format that the rows display', () => {
     assert.deepEqual(read({ name: 'shop/db' }), ['shop', 'name=db']);
     assert.deepEqual(read({ name: 'db' }, 'team'), ['team', 'name=db']);
   });

@@ -47,20 +47,20 @@ describe('web/model/changes', () => {
     assert.deepEqual(Object.keys(Object.prototype), []);
   });
 
-  it('conflict only with a third value in their own field', () => {
+  it('conflict only if the stored field differs from both the old and the new value', () => {
     const changes = listChanges({ a: 1, b: 1, c: 1 }, { a: 2, b: 2, c: 2 });
     assert.deepEqual(findConflictingChanges({ a: 1, b: 2, c: 3, d: 4 }, changes), [
       { path: ['c'], before: 1, after: 2 },
     ]);
   });
 
-  it('never touch what the API and kubectl keep in an object', () => {
+  it('never touch fields that the API server and kubectl manage', () => {
     const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
     const stored = { ...build({ x: 1 }), metadata: { name: 'a', uid: 'u', annotations }, status: { y: 1 } };
     assert.deepEqual(editablePart(stored), { ...build({ x: 1 }), metadata: { name: 'a', annotations: {} } });
   });
 
-  it('name the programs whose fields they change, and not the page', () => {
+  it('list the field managers whose fields they change, except the web page itself', () => {
     const fieldsV1 = { 'f:spec': { 'f:image': {} } };
     const owners = [
       { manager: 'git', fieldsV1 },

@@ -6,7 +6,7 @@ import { latestWarnings, send } from '../../../web/api/request.ts';
 describe('web/api/request: Warnings', () => {
   afterEach(() => mock.restoreAll());
 
-  it('reports those of a write, but not of a read or a dry run', async () => {
+  it('reports the Warning headers of a write, but not of a read or a dry run', async () => {
     const warning = '299 - "Instance a, b: restarted for the rollout", 299 - "say \\"no\\""';
     mock.method(globalThis, 'fetch', () => Promise.resolve(new Response('{}', { headers: { warning } })));
     await send('/x');

@@ -21,7 +21,7 @@ const listUsers = (pattern: RegExp): readonly string[] =>
     .filter((file) => pattern.test(readFileSync(path.join(directory, file), 'utf8')))
     .toSorted();
 
-describe('web: the path of a write', () => {
+describe('web: the shared code path for API writes', () => {
   it('is the only one that writes objects, except for the reviews that are plans themselves', () => {
     assert.deepEqual(listUsers(/\bsendWrite\b|\* as \w+ from '.*\/write\.ts'/), [
       'api/write.ts',
@@ -61,7 +61,7 @@ describe('web: the path of a write', () => {
     })),
   });
 
-  it('asks more the greater the harm, even if another write is refused', () => {
+  it('requires stronger confirmation for more destructive changes, even if another write is refused', () => {
     const cases: readonly (readonly EffectType[])[] = [
       ['Change', 'NeedsRestart'],
       ['AtRisk'],
@@ -90,7 +90,7 @@ describe('web: the path of a write', () => {
     assert.deepEqual(specs.map(harmOf), ['erasure', 'erasure', 'none']);
   });
 
-  it('plans the removal of all annotations as that of each', () => {
+  it('expands the removal of all annotations into the removal of each key for the plan', () => {
     const instance = buildInstance('db', { annotations: { a: 'b' } });
     const { object } = toPlanChange(toPatch(instances, instance, { metadata: { annotations: null } }));
     assert.deepEqual(object.metadata.annotations, { a: null });

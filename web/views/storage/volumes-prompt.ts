@@ -13,7 +13,9 @@ const allDisks = 'Root disk and volumes';
 export function promptForVolumes(source: KubernetesObject, isChosen = false): readonly Prompt<'disks'>[] {
   if (source.kind !== instances.kind) return [];
   const instance = source as Instance; // checked above
-  const volumes = listWritableVolumes(expandWithExistingProfiles(instance, profilesInNamespaceOf(instance)).devices);
+  const volumes = listWritableVolumes(
+    expandWithExistingProfiles(instance, profilesInNamespaceOf(instance)).devices,
+  );
   if (volumes.length === 0 && !isChosen) return [];
   return [
     {

@@ -53,7 +53,11 @@ const isRange = (address: Parsed, ...ranges: readonly string[]): boolean => rang
 export const addressOverloads: readonly Overload[] = [
   overloadWithCost(stringScanCost, 'ip(string): ip', (text: string) => new IpAddress(readAddress(text))),
   overloadWithCost(stringScanCost, 'isIP(string): bool', (text: string) => parseAddress(text) !== undefined),
-  overloadWithCost(stringScanCost, 'ip::isCanonical(string): bool', (text: string) => formatAddress(readAddress(text)) === text),
+  overloadWithCost(
+    stringScanCost,
+    'ip::isCanonical(string): bool',
+    (text: string) => formatAddress(readAddress(text)) === text,
+  ),
   overload('string(ip): string', ({ text }: IpAddress) => text),
   overload('ip.family(): int', ({ address }: IpAddress) => (address.kind() === 'ipv4' ? 4n : 6n)),
   overload('ip.isUnspecified(): bool', ({ address }: IpAddress) => isRange(address, 'unspecified')),

@@ -36,8 +36,10 @@ export const arithmeticOverloads: readonly Overload[] = [
     '_+_(bytes, bytes): bytes',
     (a: Uint8Array, b: Uint8Array) => new Uint8Array(Buffer.concat([a, b])),
   ),
-  overloadWithCost(listTraversalCost, '_+_(list<A>, list<A>): list<A>', (a: readonly CelValue[], b: readonly CelValue[]) =>
-    concatLists(a, b),
+  overloadWithCost(
+    listTraversalCost,
+    '_+_(list<A>, list<A>): list<A>',
+    (a: readonly CelValue[], b: readonly CelValue[]) => concatLists(a, b),
   ),
   overload('_+_(timestamp, duration): timestamp', (a: CelTimestamp, b: CelDuration) =>
     toTimestamp(a.nanos + b.nanos),

@@ -67,8 +67,12 @@ export const formatOverloads: readonly Overload[] = [
     const check = formats.get(name);
     return check === undefined ? emptyOptional : new CelOptional(new NamedFormat(name, check));
   }),
-  overloadWithCost(stringScanCost, 'format.validate(string): optional<list<string>>', ({ check }: NamedFormat, text: string) => {
-    const problems = check(text);
-    return problems.length === 0 ? emptyOptional : new CelOptional(problems);
-  }),
+  overloadWithCost(
+    stringScanCost,
+    'format.validate(string): optional<list<string>>',
+    ({ check }: NamedFormat, text: string) => {
+      const problems = check(text);
+      return problems.length === 0 ? emptyOptional : new CelOptional(problems);
+    },
+  ),
 ];

@@ -12,8 +12,12 @@ const ordered = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp'
 export const listOverloads: readonly Overload[] = [
   ...ordered.flatMap((type) => [
     overloadWithCost(listTraversalCost, `list<${type}>.isSorted(): bool`, isSorted),
-    overloadWithCost(listTraversalCost, `list<${type}>.min(): ${type}`, (list: List) => pickExtreme(list, 'min', -1)),
-    overloadWithCost(listTraversalCost, `list<${type}>.max(): ${type}`, (list: List) => pickExtreme(list, 'max', 1)),
+    overloadWithCost(listTraversalCost, `list<${type}>.min(): ${type}`, (list: List) =>
+      pickExtreme(list, 'min', -1),
+    ),
+    overloadWithCost(listTraversalCost, `list<${type}>.max(): ${type}`, (list: List) =>
+      pickExtreme(list, 'max', 1),
+    ),
   ]),
   overloadWithCost(listTraversalCost, 'list<int>.sum(): int', (list: readonly bigint[]) =>
     list.reduce((sum, item) => toInt(sum + item), 0n),

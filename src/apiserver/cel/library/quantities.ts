@@ -19,7 +19,11 @@ class Quantity extends CelOpaque {
 
 export const quantityOverloads: readonly Overload[] = [
   overloadWithCost(stringScanCost, 'quantity(string): quantity', readQuantity),
-  overloadWithCost(stringScanCost, 'isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined),
+  overloadWithCost(
+    stringScanCost,
+    'isQuantity(string): bool',
+    (text: string) => parseQuantity(text) !== undefined,
+  ),
   overload('quantity.sign(): int', ({ nanos }: Quantity) => BigInt(Number(nanos > 0n) - Number(nanos < 0n))),
   overload('quantity.isInteger(): bool', ({ nanos }: Quantity) => isInteger(nanos)),
   overload('quantity.asInteger(): int', ({ nanos }: Quantity) => {

@@ -10,7 +10,10 @@ const search = {
     Math.ceil(text * 0.1) * Math.max(1, Math.ceil(part * 0.1)),
   size: firstSize.size,
 };
-const replaced = { ...stringScanCost, size: ([text = 0, , by = 0]: readonly number[]) => text * Math.max(1, by) };
+const replaced = {
+  ...stringScanCost,
+  size: ([text = 0, , by = 0]: readonly number[]) => text * Math.max(1, by),
+};
 const joined = {
   ...stringScanCost,
   size: ([count = 0, separator = 0]: readonly number[]) => count * (separator + 100),
@@ -18,13 +21,23 @@ const joined = {
 const formatted = { ...stringScanCost, size: (sizes: readonly number[]) => sumOf(sizes) * 10 };
 
 export const stringOverloads: readonly Overload[] = [
-  overloadWithCost(search, 'string.contains(string): bool', (text: string, part: string) => text.includes(part)),
-  overloadWithCost(stringScanCost, 'string.startsWith(string): bool', (text: string, part: string) => text.startsWith(part)),
-  overloadWithCost(stringScanCost, 'string.endsWith(string): bool', (text: string, part: string) => text.endsWith(part)),
+  overloadWithCost(search, 'string.contains(string): bool', (text: string, part: string) =>
+    text.includes(part),
+  ),
+  overloadWithCost(stringScanCost, 'string.startsWith(string): bool', (text: string, part: string) =>
+    text.startsWith(part),
+  ),
+  overloadWithCost(stringScanCost, 'string.endsWith(string): bool', (text: string, part: string) =>
+    text.endsWith(part),
+  ),
   overloadWithCost(firstSize, 'string.charAt(int): string', charAt),
-  overloadWithCost(search, 'string.indexOf(string): int', (text: string, part: string) => indexOf(text, part, 0n)),
+  overloadWithCost(search, 'string.indexOf(string): int', (text: string, part: string) =>
+    indexOf(text, part, 0n),
+  ),
   overloadWithCost(search, 'string.indexOf(string, int): int', indexOf),
-  overloadWithCost(search, 'string.lastIndexOf(string): int', (text: string, part: string) => lastIndexOf(text, part)),
+  overloadWithCost(search, 'string.lastIndexOf(string): int', (text: string, part: string) =>
+    lastIndexOf(text, part),
+  ),
   overloadWithCost(search, 'string.lastIndexOf(string, int): int', lastIndexOf),
   overloadWithCost(firstSize, 'string.lowerAscii(): string', (text: string) =>
     text.replaceAll(/[A-Z]/gu, (letter) => letter.toLowerCase()),
@@ -33,9 +46,13 @@ export const stringOverloads: readonly Overload[] = [
     text.replaceAll(/[a-z]/gu, (letter) => letter.toUpperCase()),
   ),
   overloadWithCost(firstSize, 'string.trim(): string', (text: string) => text.replaceAll(blanks, '')),
-  overloadWithCost(firstSize, 'string.reverse(): string', (text: string) => Array.from(text).toReversed().join('')),
-  overloadWithCost(replaced, 'string.replace(string, string): string', (text: string, part: string, by: string) =>
-    replace(text, part, by),
+  overloadWithCost(firstSize, 'string.reverse(): string', (text: string) =>
+    Array.from(text).toReversed().join(''),
+  ),
+  overloadWithCost(
+    replaced,
+    'string.replace(string, string): string',
+    (text: string, part: string, by: string) => replace(text, part, by),
   ),
   overloadWithCost(replaced, 'string.replace(string, string, int): string', replace),
   overloadWithCost(firstSize, 'string.split(string): list<string>', (text: string, separator: string) =>
@@ -46,12 +63,18 @@ export const stringOverloads: readonly Overload[] = [
     substring(text, start),
   ),
   overloadWithCost(firstSize, 'string.substring(int, int): string', substring),
-  overloadWithCost(stringScanCost, 'list<string>.join(): string', (parts: readonly string[]) => parts.join('')),
-  overloadWithCost(joined, 'list<string>.join(string): string', (parts: readonly string[], separator: string) =>
-    parts.join(separator),
+  overloadWithCost(stringScanCost, 'list<string>.join(): string', (parts: readonly string[]) =>
+    parts.join(''),
   ),
-  overloadWithCost(formatted, 'string.format(list<dyn>): string', (pattern: string, values: readonly CelValue[]) =>
-    formatText(pattern, values),
+  overloadWithCost(
+    joined,
+    'list<string>.join(string): string',
+    (parts: readonly string[], separator: string) => parts.join(separator),
+  ),
+  overloadWithCost(
+    formatted,
+    'string.format(list<dyn>): string',
+    (pattern: string, values: readonly CelValue[]) => formatText(pattern, values),
   ),
   overloadWithCost(firstSize, 'strings::quote(string): string', quote),
 ];

@@ -109,5 +109,11 @@ const architectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 function describeReady({ state, message = '', since }: MemberStatus): JsonObject {
   const status =
     state === undefined || state === 'Offline' ? 'Unknown' : state === 'Blocked' ? 'False' : 'True';
-  return omitUndefined({ type: 'Ready', status, reason: state ?? 'Unknown', message, lastTransitionTime: since });
+  return omitUndefined({
+    type: 'Ready',
+    status,
+    reason: state ?? 'Unknown',
+    message,
+    lastTransitionTime: since,
+  });
 }

@@ -51,7 +51,9 @@ export function encodeTableFromStoredBytes(
         break;
       case 'Metadata':
         if (hidesOwners) {
-          pieces.push(Buffer.from(`${start}${encodeJson(toMetadataWithoutManagedFields(object, apiVersion))}}`));
+          pieces.push(
+            Buffer.from(`${start}${encodeJson(toMetadataWithoutManagedFields(object, apiVersion))}}`),
+          );
           break;
         }
         pieces.push(Buffer.from(`${start}${partial},"metadata":`), ...codec.metadataPieces(entry));

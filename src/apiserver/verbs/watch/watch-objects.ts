@@ -46,7 +46,9 @@ export async function watchObjects(deps: WatchDeps, context: ResourceContext): P
     clock: deps.clock,
     allowsBookmarks: options.allowsBookmarks,
     // The controllers' caches are filled on this thread, between a client's requests.
-    findDelayMs: context.user.groups.includes(controllersGroup) ? createLoadBasedDelay(deps.clock) : undefined,
+    findDelayMs: context.user.groups.includes(controllersGroup)
+      ? createLoadBasedDelay(deps.clock)
+      : undefined,
   });
   // However the watch ends, including by an error during setup, no timer or listener is left behind.
   using undo = new DisposableStack();

@@ -9,7 +9,12 @@ import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { ServedKind } from '../../schema/served-kind.ts';
 import { checkMayCreate, insert } from './create-object.ts';
-import { checkNameMatches, checkNamespaceMatches, requireStoredObject, namespacedNameOf } from '../object-place.ts';
+import {
+  checkNameMatches,
+  checkNamespaceMatches,
+  requireStoredObject,
+  namespacedNameOf,
+} from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
 import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';

@@ -35,7 +35,8 @@ export function readTree(fileSystem: FileSystem, wanted: string): AsyncGenerator
         ? entry
         : { ...entry, type: 'link', target, sizeBytes: 0, content: [] };
     }
-    if (directories.has(number)) throw corruptFileSystemError(`directory /${printableEntryName(name)} has two names`);
+    if (directories.has(number))
+      throw corruptFileSystemError(`directory /${printableEntryName(name)} has two names`);
     directories.add(number);
     yield entry;
     for await (const [own, child] of readDirectory(fileSystem, inode)) {

@@ -32,7 +32,10 @@ export async function prepareReplay({ journal }: FileSystem): Promise<string> {
     );
   const program = await findProgram('e2fsck');
   if (program !== undefined) return program;
-  throw unfrozenFileSystemError('replaying its journal needs e2fsck', 'run "apt-get install e2fsprogs" on this host');
+  throw unfrozenFileSystemError(
+    'replaying its journal needs e2fsck',
+    'run "apt-get install e2fsprogs" on this host',
+  );
 }
 
 /**

@@ -6,7 +6,15 @@ import { systemClock } from '../../clock.ts';
 import { createDeadline } from '../../deadline.ts';
 import { systemCodeOf } from '../../system-code-of.ts';
 import type { HttpProxy } from './choose-proxy.ts';
-import { proxyAuthorizationHeaders, createClient, describeRefusal, dial, dialProxy, startTlsIfHttps, type Route } from './dial.ts';
+import {
+  proxyAuthorizationHeaders,
+  createClient,
+  describeRefusal,
+  dial,
+  dialProxy,
+  startTlsIfHttps,
+  type Route,
+} from './dial.ts';
 
 export interface OutboundLimits {
   /** CAs in PEM that replace those of the host. */

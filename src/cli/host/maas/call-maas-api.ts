@@ -15,7 +15,11 @@ export interface MaasRequest {
 const maxBytes = 8 * 1024 * 1024;
 
 /** Calls MAAS's API 2.0, and returns the parsed JSON. */
-export async function callMaasApi(server: MaasServer, request: MaasRequest, limitMs = 120_000): Promise<unknown> {
+export async function callMaasApi(
+  server: MaasServer,
+  request: MaasRequest,
+  limitMs = 120_000,
+): Promise<unknown> {
   const doing = `asking MAAS at ${server.url} for ${/\bop=(\w+)/.exec(request.path)?.[1] ?? 'machines'}`;
   const { status, text } = await exchange(server, request, limitMs).catch((error: unknown) => {
     throw new Error(doing, { cause: error });
@@ -24,7 +28,9 @@ export async function callMaasApi(server: MaasServer, request: MaasRequest, limi
   const advice = status === 401 ? ' (the key was rejected, or the clocks differ)' : '';
   const message = `${doing}: it returned ${status}${advice}: ${redactMaasText(server, text)}`;
   // After a gateway error, the server behind it may still have carried out the request.
-  throw status < 500 && status !== 408 && status !== 429 ? new HostRequestRefusedError(message) : new Error(message);
+  throw status < 500 && status !== 408 && status !== 429
+    ? new HostRequestRefusedError(message)
+    : new Error(message);
 }
 
 /** Redacts a server's text, which may echo the request: the key, or user data with a token. */

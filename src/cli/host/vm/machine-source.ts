@@ -173,5 +173,8 @@ export async function readBootLog(
     await pipeline(await sendContent(endpoint, asked, AbortSignal.timeout(readMs)), sink);
   }
   const lines = stripVTControlCharacters(text).trimEnd().split('\n').slice(-maxLines);
-  return [`the end of ${isRead ? logFile : 'its console'}:`, ...lines.map((line) => sanitizeAndTruncateLine(line, 200))];
+  return [
+    `the end of ${isRead ? logFile : 'its console'}:`,
+    ...lines.map((line) => sanitizeAndTruncateLine(line, 200)),
+  ];
 }

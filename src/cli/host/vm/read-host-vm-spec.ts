@@ -31,10 +31,7 @@ const usual = {
 };
 
 /** Validates the flags before anything is created, and makes the cluster fetch the image. */
-export async function readHostVmSpec(
-  connection: ClusterConnection,
-  flags: HostVmFlags,
-): Promise<HostVmSpec> {
+export async function readHostVmSpec(connection: ClusterConnection, flags: HostVmFlags): Promise<HostVmSpec> {
   const { namespace } = connection;
   const { cpus, memory, rootSize, disks, diskSize, storage, network, profile, target } = {
     ...usual,

@@ -1,5 +1,11 @@
 import { asObject, isJsonObject } from '../../../base/json-object.ts';
-import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, LxdConfigMap } from '../../../lxd/lxd-objects.ts';
+import type {
+  LxdDevices,
+  LxdInstance,
+  LxdSnapshot,
+  LxdVolume,
+  LxdConfigMap,
+} from '../../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../shared/yaml.ts';
 import { printableText } from '../../../base/tar/entry.ts';
 import type { IdRange } from '../owners.ts';

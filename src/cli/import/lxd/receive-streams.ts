@@ -67,7 +67,8 @@ export async function* receiveStreams(
   }
   // On ZFS, the files that LXD keeps beside a VM's disk have their own streams.
   for (const directory of layout.directories.values()) streams.delete(`${directory}-config.bin`);
-  for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', printableEntryName(name));
+  for (const name of streams.keys())
+    leaveOut('streams that belong to none of its disks', printableEntryName(name));
 }
 
 async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {

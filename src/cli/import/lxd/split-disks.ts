@@ -2,7 +2,13 @@ import { machine } from 'node:os';
 import { asObject } from '../../../base/json-object.ts';
 import { diskFile, packMetadata, spooledDisk, type Disk, type BackupReadContext } from '../backup.ts';
 import type { Range } from '../../../base/nameless-file.ts';
-import { describeFile, readText, printableEntryName, printableText, type Entry } from '../../../base/tar/entry.ts';
+import {
+  describeFile,
+  readText,
+  printableEntryName,
+  printableText,
+  type Entry,
+} from '../../../base/tar/entry.ts';
 import { unshiftOwnerIds, type IdRange } from '../owners.ts';
 import { createTreeWriter, type ReportSkippedItem, type TreeWriter } from '../tree-writer.ts';
 import { findLayout, relativeEntryName, type Layout } from './layout.ts';
@@ -121,7 +127,11 @@ function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) =>
  * run, the `create` trigger is dropped because it would overwrite the owner's changes, except for /etc/hostname, which is
  * never unpacked.
  */
-export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolean, leaveOut: ReportSkippedItem) {
+export function keepTemplates(
+  files: ReadonlyMap<string, string>,
+  hasRun: boolean,
+  leaveOut: ReportSkippedItem,
+) {
   const metadata = parseFields(files.get('metadata.yaml') || '{}', 'metadata.yaml');
   const texts = new Map<string, string>();
   const kept: (readonly [string, object])[] = [];

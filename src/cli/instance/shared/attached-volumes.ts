@@ -16,7 +16,9 @@ export async function readExpandedInstance(
   instance: Instance,
 ): Promise<ExpandedInstance> {
   const known = await listIfAllowed(connection, profiles, connection.namespace);
-  return expandWithExistingProfiles(instance, (name) => known?.find(({ metadata }) => metadata.name === name));
+  return expandWithExistingProfiles(instance, (name) =>
+    known?.find(({ metadata }) => metadata.name === name),
+  );
 }
 
 /** Returns a description of each attached volume, such as `data at /srv`. */

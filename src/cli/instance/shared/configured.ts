@@ -28,7 +28,10 @@ export async function openInstanceOrProfile(
   const { clusterApi, namespace, signal } = connection;
   if (kind === 'profile') {
     const change = async (spec: object): Promise<void> => {
-      warnIfManagedByGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
+      warnIfManagedByGit(
+        await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal),
+        'changed',
+      );
     };
     return {
       connection,
@@ -61,6 +64,7 @@ export async function getProfile(
   const names = (await clusterApi.list(profiles, { namespace }, signal)).items.map(
     ({ metadata }) => metadata.name,
   );
-  const known = names.length === 0 ? 'create one with "muster profile create"' : suggestValidValues(name, names);
+  const known =
+    names.length === 0 ? 'create one with "muster profile create"' : suggestValidValues(name, names);
   throw new UsageError(`profile "${name}" does not exist in namespace ${namespace}; ${known}`);
 }

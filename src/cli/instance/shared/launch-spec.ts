@@ -2,7 +2,14 @@ import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../../a
 import { translateDevice } from '../../../lxd/translate-device.ts';
 import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { publishFlagSyntax, readMount, parsePublishFlag, toName, volumeFlagSyntax, type NamedDevice } from './docker-words.ts';
+import {
+  publishFlagSyntax,
+  readMount,
+  parsePublishFlag,
+  toName,
+  volumeFlagSyntax,
+  type NamedDevice,
+} from './docker-words.ts';
 import { configPatchFor } from '../../../lxd/instance-settings.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 
@@ -91,7 +98,10 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchOptions): readon
       throw new UsageError(
         `--volume: ${same.join(' and ')} would all be the same volume, ${name}; rename one`,
       );
-  return [...publish.map((text) => parsePublishFlag(text) ?? refuse('--publish', text, publishFlagSyntax)), ...mounts];
+  return [
+    ...publish.map((text) => parsePublishFlag(text) ?? refuse('--publish', text, publishFlagSyntax)),
+    ...mounts,
+  ];
 }
 
 /** Returns undefined for the default profiles. */

@@ -8,7 +8,11 @@ import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 
 /** Names that the user typed, with the kind that they should have: `['profile', profiles, ['web']]`. */
-export type NamesOfKind = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
+export type NamesOfKind = readonly [
+  what: string,
+  resource: Resource<KubernetesObject>,
+  names: readonly string[],
+];
 
 const remoteHint = 'for a remote image, write images:debian/13 or docker:nginx';
 

@@ -2,7 +2,11 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { isWorthShowing, openProgressLine, mentionsByteCount } from '../../shared/progress-line.ts';
-import { findPlacementFailure, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
+import {
+  findPlacementFailure,
+  type Progress,
+  type Waiting,
+} from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
 const timeoutMs = 120_000;

@@ -33,7 +33,11 @@ const askEveryMs = 1_000;
 const connectMs = 10_000;
 
 /** Queries the local network until an initiator answers, and returns the first. The answer is not yet authenticated. */
-export async function findInitiator({ host, initiatorAddress, timeoutMs }: FindInitiatorOptions): Promise<FoundInitiator> {
+export async function findInitiator({
+  host,
+  initiatorAddress,
+  timeoutMs,
+}: FindInitiatorOptions): Promise<FoundInitiator> {
   const target = initiatorAddress ?? discoveryGroup;
   const socket = createSocket({ type: isIPv4(target) ? 'udp4' : 'udp6', reuseAddr: true });
   const { promise, resolve, reject } = Promise.withResolvers<FoundInitiator>();

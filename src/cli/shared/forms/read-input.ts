@@ -77,7 +77,9 @@ export async function readInput<Spec extends object>(
 }
 
 /** Lists what devices and instances can refer to. */
-export async function listReferenceableObjects(connection: ClusterConnection): Promise<Omit<TranslationContext, 'note'>> {
+export async function listReferenceableObjects(
+  connection: ClusterConnection,
+): Promise<Omit<TranslationContext, 'note'>> {
   const [lans, pools, shared] = await Promise.all([
     listIfAllowed(connection, networks, ''),
     listIfAllowed(connection, storagePools, ''),

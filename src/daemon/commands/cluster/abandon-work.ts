@@ -32,7 +32,11 @@ const backdateMs = 120_000;
 type Cause = keyof typeof causes;
 
 /** Fails the unfinished Operations, and withdraws the requests that members would still carry out. */
-export function abandonOperations(revise: PlanObjectRewrites, cause: Cause, nowMs: number): readonly WriteOperation[] {
+export function abandonOperations(
+  revise: PlanObjectRewrites,
+  cause: Cause,
+  nowMs: number,
+): readonly WriteOperation[] {
   return [
     ...revise(operations, (operation) => failOperation(operation, cause, nowMs)),
     ...revise(instances, withdrawRequests),
@@ -41,7 +45,11 @@ export function abandonOperations(revise: PlanObjectRewrites, cause: Cause, nowM
 }
 
 /** Fails the unfinished BackupRestores. Neither resuming nor undoing one is safe, because both overwrite disks. */
-export function abandonRestores(revise: PlanObjectRewrites, cause: Cause, nowMs: number): readonly WriteOperation[] {
+export function abandonRestores(
+  revise: PlanObjectRewrites,
+  cause: Cause,
+  nowMs: number,
+): readonly WriteOperation[] {
   return revise(backupRestores, (restore): BackupRestore => {
     if (isRestoreFinished(restore)) return restore;
     const status = { ...restore.status, phase: 'Failed' as const };
@@ -63,7 +71,8 @@ function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
     target.status ?? {};
   const hasDisk = (imageDigest ?? path) !== undefined;
   // Keep the requests of an object with `spec.hold`, because the Transfer that holds it waits for them.
-  const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findPendingDiskRequests(target) : {};
+  const { rebuild, restore } =
+    hasDisk && target.spec.hold === undefined ? findPendingDiskRequests(target) : {};
   if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
   const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };
   return { ...target, status: { ...target.status, ...done, operation: undefined } };

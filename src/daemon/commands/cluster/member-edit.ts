@@ -20,7 +20,9 @@ export interface AcceptedMemberEdit {
 }
 
 export type EditResult =
-  { readonly kind: 'refused'; readonly problem: string } | AcceptedMemberEdit | { readonly kind: 'unchanged' };
+  | { readonly kind: 'refused'; readonly problem: string }
+  | AcceptedMemberEdit
+  | { readonly kind: 'unchanged' };
 
 /** Validates an edited list of members with LXD's rules and messages. */
 export function evaluateEdit(before: readonly EditableMember[], text: string, file: string): EditResult {

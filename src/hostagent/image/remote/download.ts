@@ -84,7 +84,11 @@ async function* receive(
 }
 
 /** Returns a text that changes when the server's file does, without downloading the file. */
-export async function fetchFileVersionTag(web: HttpClientDeps, url: string, signal: AbortSignal): Promise<string> {
+export async function fetchFileVersionTag(
+  web: HttpClientDeps,
+  url: string,
+  signal: AbortSignal,
+): Promise<string> {
   // Uses GET, because a signed URL is not valid for HEAD.
   const answer = await openUrl(web, url, { headers: { range: 'bytes=0-0' }, signal });
   answer.body.destroy();

@@ -22,7 +22,11 @@ const missing: readonly number[] = [401, 403, 404, 410];
  * Requests a file, and returns when its body begins. Any user who can write an Image chooses the URL, and this host can
  * reach more than that user. So only URLs below a remote may have a non-public address, even after a redirect.
  */
-export async function openUrl(web: HttpClientDeps, wanted: string, request: UrlRequest): Promise<OutboundResponse> {
+export async function openUrl(
+  web: HttpClientDeps,
+  wanted: string,
+  request: UrlRequest,
+): Promise<OutboundResponse> {
   let url = new URL(wanted);
   const chooser = findRemote(web, url) === undefined ? 'tenant' : 'remote';
   for (let hops = 0; hops <= maxRedirects; hops += 1) {
@@ -67,7 +71,12 @@ function findRedirect(url: URL, { status, headers }: OutboundResponse): URL {
   throw new NotFetchedError(`fetching ${url.href}: its server redirects to ${next.protocol}`);
 }
 
-async function ask(web: HttpClientDeps, url: URL, chooser: UrlProvenance, request: UrlRequest): Promise<OutboundResponse> {
+async function ask(
+  web: HttpClientDeps,
+  url: URL,
+  chooser: UrlProvenance,
+  request: UrlRequest,
+): Promise<OutboundResponse> {
   const { sendRequest } = await import('../../../base/net/outbound/send-request.ts');
   const remote = findRemote(web, url);
   const deadline = createDeadline(web.clock, answerMs, `waiting for ${url.host}`, request.signal);

@@ -17,8 +17,7 @@ export function findLiveApplicableSpec(
 ): { readonly spec: RuntimeSpec; readonly waiting: readonly string[] } {
   if (wanted.machine === undefined) return { spec: wanted, waiting: [] };
   const { cpuCount = vmDefaults.cpus, memoryBytes = vmDefaults.memoryBytes } = runsWith.limits;
-  const { cpuCount: cpus = vmDefaults.cpus, memoryBytes: bytes = vmDefaults.memoryBytes } =
-    wanted.limits;
+  const { cpuCount: cpus = vmDefaults.cpus, memoryBytes: bytes = vmDefaults.memoryBytes } = wanted.limits;
   const added = bytes - memoryBytes;
   // A guest reads the MTU only when it first detects the NIC.
   const kept = wanted.devices.map(

@@ -21,7 +21,12 @@ import {
 import { ownerOfVolume } from '../names.ts';
 import { InstanceStartLock } from '../start/instance-start-lock.ts';
 import { copyRemote } from './copy-remote.ts';
-import { creatingDiskMessage, type DiskOrigin, type InstanceDisks, type RemoteOrigin } from './instance-disks.ts';
+import {
+  creatingDiskMessage,
+  type DiskOrigin,
+  type InstanceDisks,
+  type RemoteOrigin,
+} from './instance-disks.ts';
 
 export interface InstanceDisksDeps {
   readonly drivers: StorageDrivers;

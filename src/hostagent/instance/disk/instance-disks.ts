@@ -35,7 +35,12 @@ export interface InstanceDisks {
     shape?: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'>,
   ): string;
   /** Runs one pass of a transfer. Call it from a job. */
-  receive(pool: string, reception: ReceiveVolumeRequest, signal: AbortSignal, report: ReportProgress): Promise<void>;
+  receive(
+    pool: string,
+    reception: ReceiveVolumeRequest,
+    signal: AbortSignal,
+    report: ReportProgress,
+  ): Promise<void>;
   /** Copies a volume and its snapshots to another local pool in a job, and returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
   /**

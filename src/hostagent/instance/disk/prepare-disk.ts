@@ -77,7 +77,8 @@ export async function prepareDisk(
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
   // Do not replace the disk while another disruption has claimed the instance, unless an Operation has already waited for
   // that claim. The instance keeps running meanwhile, but does not start on its old disk.
-  const rival = findDiskReplacingOperation(stored) === undefined ? findConflictingDiskClaim(stored) : undefined;
+  const rival =
+    findDiskReplacingOperation(stored) === undefined ? findConflictingDiskClaim(stored) : undefined;
   if (
     rival !== undefined &&
     known !== undefined &&
@@ -105,7 +106,8 @@ export async function prepareDisk(
     return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
   }
   // The pool is not listed while the disk is being created, because listing some pools is expensive and would delay the job.
-  const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, creatingDiskMessage);
+  const isBeingMade =
+    known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, creatingDiskMessage);
   const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
   const verdict = decideRootDiskAction({ isThere: rootfs !== undefined, record, toldDigest });
   if (rootfs !== undefined) {

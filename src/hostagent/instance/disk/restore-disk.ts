@@ -71,7 +71,15 @@ export async function restoreDisk(
   if (hasVolumes(snapshot) && findDiskReplacingOperation(stored) === undefined)
     return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestoreRefusal(restore.snapshot) };
   const doing = `restoring snapshot ${restore.snapshot}`;
-  if (!(await killForDiskReplacement({ driver, events, isDraining }, { stored, hostName }, 'Restoring', doing, signal))) {
+  if (
+    !(await killForDiskReplacement(
+      { driver, events, isDraining },
+      { stored, hostName },
+      'Restoring',
+      doing,
+      signal,
+    ))
+  ) {
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
   await forgetLimit();

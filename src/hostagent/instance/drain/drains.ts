@@ -81,7 +81,8 @@ export class ConnectionDrainer {
   #listLeading({ metadata }: Instance): readonly NetworkForward[] {
     const { forwards, networks } = this.#deps;
     return forwards.list().filter((forward) => {
-      if (forward.metadata.namespace !== metadata.namespace || !isForwardToInstance(forward, metadata.name)) return false;
+      if (forward.metadata.namespace !== metadata.namespace || !isForwardToInstance(forward, metadata.name))
+        return false;
       const network = networks.get(forward.spec.network);
       return network !== undefined && isForwardActive(forward, network);
     });
@@ -96,7 +97,9 @@ export class ConnectionDrainer {
 
   #awaitMembers(stored: Instance, drain: Drain, forwards: readonly NetworkForward[]): DrainWait | undefined {
     const nowMs = this.#deps.clock.monotonicMs();
-    const sender = this.#isCacheFilled ? findNewConnectionSource(forwards, stored.metadata.name) : 'its forwards';
+    const sender = this.#isCacheFilled
+      ? findNewConnectionSource(forwards, stored.metadata.name)
+      : 'its forwards';
     if (sender !== undefined && nowMs - drain.sinceMs < acknowledgeMs)
       return {
         reason: 'Draining',

@@ -17,7 +17,10 @@ export function isForwardToInstance({ status }: NetworkForward, name: string): b
 }
 
 /** Names what may still send new connections to the instance. Undefined once every member has acknowledged its removal. */
-export function findNewConnectionSource(forwards: readonly NetworkForward[], name: string): string | undefined {
+export function findNewConnectionSource(
+  forwards: readonly NetworkForward[],
+  name: string,
+): string | undefined {
   for (const { metadata, status } of forwards) {
     const { acknowledged = {}, draining = [], members = [], targets = [] } = status ?? {};
     if (targets.some(({ instance }) => instance === name)) return `forward ${metadata.name}`;

@@ -4,8 +4,8 @@ import type { InputsSpec } from '../driver.ts';
 /** Returns the input fields that cannot change in a running instance. The result has references, but none of their values. */
 export function describeInputs({ cloudInit = {}, env, envFrom, files }: InputFields): InputsSpec {
   const seedInputs = Object.fromEntries(
-    ([...cloudInitSeedFields.map(([field]) => `${field}From` as const), 'sshKeys'] as const).flatMap((field) =>
-      cloudInit[field] === undefined ? [] : [[field, cloudInit[field]]],
+    ([...cloudInitSeedFields.map(([field]) => `${field}From` as const), 'sshKeys'] as const).flatMap(
+      (field) => (cloudInit[field] === undefined ? [] : [[field, cloudInit[field]]]),
     ),
   );
   return {

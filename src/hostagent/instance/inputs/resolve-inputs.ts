@@ -1,7 +1,12 @@
 import { isUtf8 } from 'node:buffer';
 import type { ConfigMap, Secret } from '../../../api/builtin.ts';
 import type { InstanceCloudInit, InstanceFile } from '../../../api/generated/instance.ts';
-import { readReference, cloudInitSeedFields, type InputFields, type SecretOrConfigMapRef } from '../../../api/instance/inputs.ts';
+import {
+  readReference,
+  cloudInitSeedFields,
+  type InputFields,
+  type SecretOrConfigMapRef,
+} from '../../../api/instance/inputs.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import type { InputFile, InputValues } from '../driver.ts';
 

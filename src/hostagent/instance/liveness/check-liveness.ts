@@ -8,7 +8,10 @@ import type { Pass } from '../pass.ts';
 import { findLivenessFailure, findRestartOperation, shouldBeRunning } from '../plan-with-restarts.ts';
 
 /** Sets `pass.livenessFailure` when this run has reached its failure threshold, and otherwise `pass.livenessRecheckMs`. */
-export function checkLiveness({ clock, liveness: probes }: PickTools<'clock' | 'liveness'>, pass: Pass): void {
+export function checkLiveness(
+  { clock, liveness: probes }: PickTools<'clock' | 'liveness'>,
+  pass: Pass,
+): void {
   const { hostName, observed, stored, world } = pass;
   const { isMachine = false, liveness } = expandWithExistingProfiles(stored, world.getProfile);
   const startedAtMs = observed?.startedAtMs;
@@ -34,7 +37,8 @@ function staysUp(pass: Pass): boolean {
   const { observed, stored } = pass;
   if (observed?.state !== 'Running' || observed.stopRequestedAtMs !== undefined) return false;
   return (
-    shouldBeRunning(pass) && (findRestartOperation(stored, observed) ?? findLivenessFailure(stored, observed)) === undefined
+    shouldBeRunning(pass) &&
+    (findRestartOperation(stored, observed) ?? findLivenessFailure(stored, observed)) === undefined
   );
 }
 

@@ -27,7 +27,9 @@ export function listDefaultDevices({ defaults: _former, ...own }: Attachments): 
 }
 
 /** Returns the default devices at the paths of these attachments. */
-export function findDefaultDevicesAtPaths(attachments: readonly Attachment[]): readonly DeviceNodeAttachment[] {
+export function findDefaultDevicesAtPaths(
+  attachments: readonly Attachment[],
+): readonly DeviceNodeAttachment[] {
   return nodes.filter(({ target }) =>
     attachments.some((one) => 'target' in one && normalizePath(one.target) === target),
   );

@@ -32,7 +32,12 @@ import { watchContainers } from './watch-containers.ts';
 import { createLxcTools } from './lxc-tools.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
-import { buildPortForwardCommand, buildConsoleCommand, buildFileAccessCommand, buildExecCommand } from './build-exec-command.ts';
+import {
+  buildPortForwardCommand,
+  buildConsoleCommand,
+  buildFileAccessCommand,
+  buildExecCommand,
+} from './build-exec-command.ts';
 import { ConsoleLogs } from '../backend/console-log/console-logs.ts';
 import { readLog } from '../backend/console-log/read-log.ts';
 import { setUpNic } from './application/set-up-nic.ts';
@@ -263,10 +268,16 @@ class LxcDriver implements InstanceDriver {
     if (observed?.state === 'Stopped') {
       const { ids, isStoredAsInside } = await this.#lifecycle.readIds(spec, signal);
       const stored = isStoredAsInside ? { ...ids, base: 0 } : ids;
-      return sessions.open(buildFileAccessCommand(work, { rootfs: { directory: spec.rootfs, ids: stored } }), signal);
+      return sessions.open(
+        buildFileAccessCommand(work, { rootfs: { directory: spec.rootfs, ids: stored } }),
+        signal,
+      );
     }
     requireRunning(name, observed);
-    return sessions.open(buildFileAccessCommand(work, { container: { directory, name, user: 0, group: 0 } }), signal);
+    return sessions.open(
+      buildFileAccessCommand(work, { container: { directory, name, user: 0, group: 0 } }),
+      signal,
+    );
   };
 
   async #findRunning(name: string, signal: AbortSignal): Promise<RuntimeSpec> {

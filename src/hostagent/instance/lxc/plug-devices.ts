@@ -135,7 +135,10 @@ export function unplugCommand(
   }
   if (attachment.kind === 'tpm') {
     const { path, resourceManagerPath } = attachment;
-    return { program: plugProgram, args: ['untpm', pid, helperLockFileOf(attachment, own), path, resourceManagerPath] };
+    return {
+      program: plugProgram,
+      args: ['untpm', pid, helperLockFileOf(attachment, own), path, resourceManagerPath],
+    };
   }
   return { program: plugProgram, args: ['unplug', pid, attachment.target] };
 }

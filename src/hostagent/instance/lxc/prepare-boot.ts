@@ -48,7 +48,12 @@ export type StartStep = Extract<InstanceStep, { action: 'start' }>;
 export async function prepareBoot(
   { commands, host, cgroup, running, confinement, lxcfsDirectory, ...deps }: PrepareBootDeps,
   spec: RuntimeSpec,
-  { attachments, cloudSeed, ids, isStoredAsInside }: Pick<LxcConfigPaths, 'ids' | 'isStoredAsInside'> & StartStep,
+  {
+    attachments,
+    cloudSeed,
+    ids,
+    isStoredAsInside,
+  }: Pick<LxcConfigPaths, 'ids' | 'isStoredAsInside'> & StartStep,
   signal: AbortSignal,
 ): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
   const directory = join(deps.directory, spec.name);

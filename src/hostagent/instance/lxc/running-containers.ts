@@ -57,7 +57,11 @@ export class RunningContainers {
     const hasDisk = hasDiskIoLimits(start.spec.limits) || hasDiskIoLimits(spec.limits);
     const disk = hasDisk ? await findDisk(commands, start.spec.rootfs, signal) : undefined;
     const before = limitsToCgroupSettings(start.spec.limits, { ...host, disk });
-    await applyCgroupSettings(await this.listCgroups(name), before, limitsToCgroupSettings(spec.limits, { ...host, disk }));
+    await applyCgroupSettings(
+      await this.listCgroups(name),
+      before,
+      limitsToCgroupSettings(spec.limits, { ...host, disk }),
+    );
     const runsWith = { ...start.spec, limits: spec.limits };
     await states.save(name, { ...state, start: { ...start, spec: runsWith } });
   }
@@ -139,7 +143,9 @@ export class RunningContainers {
   async thawToKill(name: string, signal: AbortSignal): Promise<void> {
     await this.setFrozen(name, false);
     // Errors are ignored, because cgroups may come and go during the search, and the kill must still happen.
-    await thawDescendantCgroups(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
+    await thawDescendantCgroups(this.#deps.commands, await this.listCgroups(name), signal).catch(
+      () => undefined,
+    );
   }
 
   async whileQuiesced(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {

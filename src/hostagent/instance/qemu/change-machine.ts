@@ -115,6 +115,11 @@ export function ignoreAlreadyRemoved(error: unknown): void {
   if (!isHostError(error, 'CommandFailed', 'NotFound')) throw error;
 }
 
-export async function hasQomChild(monitor: Monitor, path: string, id: string, signal: AbortSignal): Promise<boolean> {
+export async function hasQomChild(
+  monitor: Monitor,
+  path: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<boolean> {
   return (await monitor.list('qom-list', { path }, signal)).some(({ name }) => name === id);
 }

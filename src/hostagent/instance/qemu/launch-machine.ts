@@ -78,8 +78,7 @@ export async function launchMachine(
     throw new HostError('NotSupported', `starting virtual machine ${spec.name}: ${lack}`);
   const jail = await findJail(tools, spec, signal);
   const { template, variables } = firmwareOf(spec);
-  const leastBytes =
-    resumed === undefined && spec.limits.diskBytes === undefined ? vmDefaults.diskBytes : 0;
+  const leastBytes = resumed === undefined && spec.limits.diskBytes === undefined ? vmDefaults.diskBytes : 0;
   await commands.run(
     inJail(jail, [
       'sh',

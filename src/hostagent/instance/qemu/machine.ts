@@ -35,14 +35,24 @@ import { VmPauseController } from './pauses.ts';
 import { connectTap, plugNic, toggleLink, unplugNic } from './devices/plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
 import { receiveMachine } from './migration/receive-machine.ts';
-import { discardSavedMemory, loadMemory, saveMemory, reactivateSourceQemu } from './migration/saved-memory.ts';
+import {
+  discardSavedMemory,
+  loadMemory,
+  saveMemory,
+  reactivateSourceQemu,
+} from './migration/saved-memory.ts';
 import { OutgoingMigration } from './migration/departure.ts';
 import { abortSending } from './migration/mirror.ts';
 import { hasStagedState, removeStagedState, commitStagedState } from './migration/staged-state.ts';
 import { withRevert } from '../../exec/revert.ts';
 import { GuestFiles } from './guest/guest-files.ts';
 import { GuestMounts } from './guest/guest-mounts.ts';
-import { isHostDevice, plugHostDevicesAtStart, plugHostDevice, unplugHostDevice } from './devices/member-devices.ts';
+import {
+  isHostDevice,
+  plugHostDevicesAtStart,
+  plugHostDevice,
+  unplugHostDevice,
+} from './devices/member-devices.ts';
 import { refuseHostBoundDevices } from '../backend/memory-ties.ts';
 
 /** Manages the life cycle of one VM on this host. Each change is recorded last, so that an interrupted one is repeated. */

@@ -109,7 +109,9 @@ export class Monitor {
     signal.throwIfAborted();
     // The ID is needed because QEMU sends the response to an abandoned command to whichever client is connected then.
     const id = `${process.pid}-${(this.#lastId += 1)}`;
-    const socket = addAbortSignal(signal, await connectSocketInDirectory(this.#home, 'monitor')).setEncoding('utf8');
+    const socket = addAbortSignal(signal, await connectSocketInDirectory(this.#home, 'monitor')).setEncoding(
+      'utf8',
+    );
     let rest = '';
     for await (const chunk of socket as AsyncIterable<string>) {
       if (socket.bytesRead > maxBytes) break;

@@ -200,7 +200,9 @@ class QemuDriver implements MachineDriver {
     const { tools } = await this.#findRunning(name, signal);
     if (this.#takenConsoles.has(name)) throw new HostError('InUse', `attaching to the console of ${name}`);
     this.#takenConsoles.add(name);
-    const opened = connectSocketInDirectory(tools.home, 'console').then((socket) => toSocketSession(socket, signal));
+    const opened = connectSocketInDirectory(tools.home, 'console').then((socket) =>
+      toSocketSession(socket, signal),
+    );
     const leave = (): boolean => this.#takenConsoles.delete(name);
     opened.then(({ ended }) => ended).then(leave, leave);
     return opened;

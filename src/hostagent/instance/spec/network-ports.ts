@@ -29,11 +29,16 @@ export function listNetworkHosts(
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
     // Missing profiles are skipped, so that a NIC still loses an address whose grant the network has revoked.
-    const { devices } = expandWithExistingProfiles(instance, (name) => profiles.get(formatKey({ namespace, name })));
+    const { devices } = expandWithExistingProfiles(instance, (name) =>
+      profiles.get(formatKey({ namespace, name })),
+    );
     return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
       const desired = buildNetworkHost(instance, device, nic, network);
-      return withNetworkPortAddresses(desired, network, ports.get(formatKey({ namespace, name: desired.id }))) ?? [];
+      return (
+        withNetworkPortAddresses(desired, network, ports.get(formatKey({ namespace, name: desired.id }))) ??
+        []
+      );
     });
   });
 }

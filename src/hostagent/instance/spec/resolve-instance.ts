@@ -11,7 +11,11 @@ import type {
   InstanceReadiness,
 } from '../../../api/generated/instance.ts';
 import type { NetworkPort } from '../../../api/generated/network-port.ts';
-import { listDeniedHostAccess, describeDeniedHostAccess, type HostAccess } from '../../../api/instance/host-access.ts';
+import {
+  listDeniedHostAccess,
+  describeDeniedHostAccess,
+  type HostAccess,
+} from '../../../api/instance/host-access.ts';
 import { findUnmetRequirement } from '../../../api/image/requirements.ts';
 import { isCreatedOnMember, type PerMemberObject } from '../../../api/is-created-on-member.ts';
 import type { Network } from '../../../api/generated/network.ts';
@@ -171,7 +175,10 @@ export function resolveInstance(instance: Instance, world: InstanceReferenceLook
 }
 
 /** Returns the devices that resolve on their own, even if something else blocks the instance. */
-export function listResolvableDevices(instance: Instance, world: InstanceReferenceLookup): readonly DeviceSpec[] {
+export function listResolvableDevices(
+  instance: Instance,
+  world: InstanceReferenceLookup,
+): readonly DeviceSpec[] {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') return [];
   return resolveDevices(instance, expansion.instance, world).devices.map(({ spec }) => spec);
@@ -201,7 +208,8 @@ function readStopGraceMs(
   devices: readonly ResolvedDevice[],
 ): number {
   const isShutDownInstead =
-    mustStayStopped(instance) && listHostBoundDevices({ devices: devices.map(({ spec }) => spec) }).length > 0;
+    mustStayStopped(instance) &&
+    listHostBoundDevices({ devices: devices.map(({ spec }) => spec) }).length > 0;
   return isStopStateful(instance) && !isShutDownInstead
     ? savingGraceMs
     : bootSettings(boot).stopSeconds * 1_000;
@@ -252,7 +260,8 @@ function resolveDevices(
     return host === undefined ? [] : [{ network, host }];
   });
   for (const [name, device] of devices) {
-    if (isMatchedToHostHardware(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true) continue;
+    if (isMatchedToHostHardware(device) || world.comingVolumes?.includes(device.disk?.volume ?? '') === true)
+      continue;
     const id = deviceId(instance.metadata.uid ?? '', name);
     const found =
       device.proxy === undefined

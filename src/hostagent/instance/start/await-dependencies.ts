@@ -11,7 +11,9 @@ import type { PickTools } from '../instance-tools.ts';
 /** Asks an instance's own member whether the instance runs. Returns false if the member does not respond within a few seconds. */
 export type ConfirmRunning = (instance: Instance, signal: AbortSignal) => Promise<boolean>;
 
-export type DependencyDeps = PickTools<'clusterApi'> & { readonly confirmRunning?: ConfirmRunning | undefined };
+export type DependencyDeps = PickTools<'clusterApi'> & {
+  readonly confirmRunning?: ConfirmRunning | undefined;
+};
 
 /** The number of replicas to query is limited, because each query may wait for a timeout. */
 const maxAsked = 3;

@@ -22,7 +22,11 @@ export type FindFailoverBlocker = (namespace: KubernetesObject | undefined) => P
 const askEveryMs = 10_000;
 const maxOutputChars = 300;
 
-export function createFailoverCheck(ask: GetFromLinkedCluster, memberName: string, clock: Clock): FindFailoverBlocker {
+export function createFailoverCheck(
+  ask: GetFromLinkedCluster,
+  memberName: string,
+  clock: Clock,
+): FindFailoverBlocker {
   // Permission to start is cached for the life of this process, because the heir takes over only after it
   // has powered this host off.
   const allowed = new Set<string>();

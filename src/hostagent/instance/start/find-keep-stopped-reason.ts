@@ -7,7 +7,11 @@ import type { InstanceReferenceLookup } from '../spec/resolve-instance.ts';
 /** Returns why the instance is kept stopped for a restore or for another cluster, regardless of `spec.running`, or undefined. */
 export function findKeepStoppedReason(
   instance: Instance,
-  { getProfile, getVolume, isStandby }: Pick<InstanceReferenceLookup, 'getProfile' | 'getVolume' | 'isStandby'>,
+  {
+    getProfile,
+    getVolume,
+    isStandby,
+  }: Pick<InstanceReferenceLookup, 'getProfile' | 'getVolume' | 'isStandby'>,
 ): string | undefined {
   const claim = findBackupRestoreClaim(instance);
   if (claim?.keepsStopped === true) return `kept stopped by ${claim.holder}`;

@@ -46,8 +46,10 @@ export async function findStartObstacle(
     return { reason: 'PlacementChanged', message: 'its placement has changed' };
   }
   const claim = findBackupRestoreClaim(current);
-  if (claim?.keepsStopped === true) return { reason: heldStoppedReason, message: `kept stopped by ${claim.holder}` };
-  if (current.spec.hold !== undefined) return { reason: heldStoppedReason, message: 'a transfer keeps it stopped' };
+  if (claim?.keepsStopped === true)
+    return { reason: heldStoppedReason, message: `kept stopped by ${claim.holder}` };
+  if (current.spec.hold !== undefined)
+    return { reason: heldStoppedReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')
     return { reason: heldStoppedReason, message: 'its namespace is a standby' };
   // A crashed instance has run since the host booted, so no failover target has powered this host off and taken over.

@@ -21,7 +21,11 @@ grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFaile
 # It discards user data that is not valid YAML with no more than a warning.
 ! grep -qs 'Failed loading yaml blob' /run/cloud-init/status.json || exit ${cloudInitFailed}
 `;
-const cloudInit: ReadinessProbeRequest = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
+const cloudInit: ReadinessProbeRequest = {
+  subject: 'cloud-init',
+  command: ['sh', '-c', cloudInitScript],
+  isFinal: true,
+};
 // This script fails if cloud-init is not installed, so that references to Secrets and SSH keys are not silently ignored.
 const requiredScript = `command -v cloud-init || exit ${cloudInitMissing}${cloudInitScript}`;
 const requiredCloudInit: ReadinessProbeRequest = { ...cloudInit, command: ['sh', '-c', requiredScript] };

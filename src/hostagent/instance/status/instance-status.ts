@@ -210,7 +210,11 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
 export function explainUnresponsive(facts: InstanceFacts): ConditionText | undefined {
   const { missing = [] } = facts;
   if (missing.length > 0)
-    return { status: 'False', reason: 'Disconnected', message: `its host lacks ${formatTruncatedList(missing)}` };
+    return {
+      status: 'False',
+      reason: 'Disconnected',
+      message: `its host lacks ${formatTruncatedList(missing)}`,
+    };
   // Hung firmware is also the cause of a missing address.
   const unreachable = facts.observed?.isFirmwareHung === true ? undefined : findConnectivityProblem(facts);
   return unreachable ?? (facts.unready && { status: 'False', ...facts.unready });

@@ -7,7 +7,11 @@ import { formatHeldAddress } from '../../../api/instance/is-address-refused.ts';
 import { liveMoveArrivingReason, cannotMoveReason, isHandedOver } from '../../../api/placement/move.ts';
 import { recheckStalledMs, servingCondition } from '../../../api/report-condition.ts';
 import { isSameMessage } from '../../../api/shown-text.ts';
-import { mustReportOperationStarted, reportDiskReplacement, recordDiskReplacementTime } from '../../../api/storage/disk-requests.ts';
+import {
+  mustReportOperationStarted,
+  reportDiskReplacement,
+  recordDiskReplacementTime,
+} from '../../../api/storage/disk-requests.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { setAgentCondition } from '../../agent-tools.ts';
 import type { DeviceDrivers } from '../../device/attach-device.ts';
@@ -195,7 +199,8 @@ function describePrepared(pass: Pass, failure: string | undefined): ConditionTex
   const { resolution, observed, progress, stored, disk } = pass;
   if (resolution.kind === 'blocked') return describeBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
-  if (disk?.joined !== undefined) return { status: 'True', reason: liveMoveArrivingReason, message: awaitingDiskReleaseMessage };
+  if (disk?.joined !== undefined)
+    return { status: 'True', reason: liveMoveArrivingReason, message: awaitingDiskReleaseMessage };
   if (observed !== undefined)
     return (
       describeStaleInputs(pass) ??

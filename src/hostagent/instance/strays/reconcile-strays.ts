@@ -21,7 +21,9 @@ import { removeFromHost } from '../remove-instance.ts';
 import type { StrayList } from './stray-list.ts';
 import { type TrashStrayDeps, findDisplacedDisk, trashStray } from './trash-stray.ts';
 
-export type StrayDeps = TrashStrayDeps & PickTools<'logger'> & PickInformers<'members'> & { readonly strays: StrayList };
+export type StrayDeps = TrashStrayDeps &
+  PickTools<'logger'> &
+  PickInformers<'members'> & { readonly strays: StrayList };
 
 // The API may briefly be ahead of the cache.
 const cacheRecheckMs = 500;

@@ -49,7 +49,10 @@ export async function trashStray(
   const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return waitMs;
   const swap = how.reason === 'Swapped' ? current?.status?.swap : undefined;
-  const owner = swap === undefined ? instanceFromRecord(record) : withReplacedDiskStatus(instanceFromRecord(record), swap);
+  const owner =
+    swap === undefined
+      ? instanceFromRecord(record)
+      : withReplacedDiskStatus(instanceFromRecord(record), swap);
   if (!(await deps.trash.keepDisplaced(owner, { pool, volume, sizeBytes }, how, signal)))
     return swapRecheckMs;
   // What is left under the former name is the state of its transfers.

@@ -24,7 +24,10 @@ export class UsageHistory {
     const instances = Object.entries(usage.instances).map(
       ([uid, after]) => [uid, computeUsageRates(before.instances[uid], after, span)] as const,
     );
-    this.#rounds.push({ host: computeUsageRates(before.host, usage.host, span), instances: new Map(instances) });
+    this.#rounds.push({
+      host: computeUsageRates(before.host, usage.host, span),
+      instances: new Map(instances),
+    });
     if (this.#rounds.length > keptCount) this.#rounds.shift();
   }
 

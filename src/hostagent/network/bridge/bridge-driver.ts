@@ -22,7 +22,12 @@ import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forw
 import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
-import { buildBlockedPort, buildUnfilteredPortRules, buildPortRules, type PortAddresses } from '../port-rules.ts';
+import {
+  buildBlockedPort,
+  buildUnfilteredPortRules,
+  buildPortRules,
+  type PortAddresses,
+} from '../port-rules.ts';
 import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressBook, type NicAddresses } from './address-book.ts';

@@ -53,7 +53,9 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
   return new Map(
     own.map(({ ifname, ifalias = '', master, flags }) => [
       tunnelComponentPrefix + ifname,
-      master === network.interface && flags.includes('UP') ? ifalias.slice(tunnelAliasPrefix.length) : 'loose',
+      master === network.interface && flags.includes('UP')
+        ? ifalias.slice(tunnelAliasPrefix.length)
+        : 'loose',
     ]),
   );
 }

@@ -37,9 +37,17 @@ function describeClosedPorts(table: Table, { interface: bridge, tunnel }: Subjec
     wireGuardPort = clusterSettings(undefined).wireGuardPort,
   } = tunnel;
   const ports = [
-    ...(outerRemotes === undefined ? [] : [{ peers: outerRemotes, port: wireGuardPort, from: egressInterfacePlaceholder }]),
+    ...(outerRemotes === undefined
+      ? []
+      : [{ peers: outerRemotes, port: wireGuardPort, from: egressInterfacePlaceholder }]),
     ...(protocol === 'vxlan'
-      ? [{ peers: remotes, port, from: outerRemotes === undefined ? egressInterfacePlaceholder : wireGuardPrefix }]
+      ? [
+          {
+            peers: remotes,
+            port,
+            from: outerRemotes === undefined ? egressInterfacePlaceholder : wireGuardPrefix,
+          },
+        ]
       : []),
   ];
   const closed = ports

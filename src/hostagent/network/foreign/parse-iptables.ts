@@ -46,7 +46,8 @@ function evaluate(words: readonly string[], packet: Packet): Verdict | undefined
 
 function matches(option: string, value: string, { from, port }: Packet): boolean | undefined {
   if (option === '-m' || option === '--comment') return true;
-  if (option === '-i' || option === '-o') return matchesName(value, option === '-i' ? from : egressInterfacePlaceholder);
+  if (option === '-i' || option === '-o')
+    return matchesName(value, option === '-i' ? from : egressInterfacePlaceholder);
   if (option === '--ctstate' || option === '--state') return value.split(',').includes('NEW');
   if (port === undefined) return undefined;
   if (option === '-p') return value === 'udp';

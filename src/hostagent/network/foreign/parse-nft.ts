@@ -93,7 +93,8 @@ function valueOf(expression: unknown, { from, port }: Packet): number | string |
   if (!isJsonObject(expression)) return undefined;
   const { meta, ct, payload } = expression;
   const key = isJsonObject(meta) ? meta['key'] : undefined;
-  if (/^[io]if(name)?$/.test(String(key))) return String(key).startsWith('i') ? from : egressInterfacePlaceholder;
+  if (/^[io]if(name)?$/.test(String(key)))
+    return String(key).startsWith('i') ? from : egressInterfacePlaceholder;
   if (key === 'l4proto') return port === undefined ? undefined : 'udp';
   if (isJsonObject(ct)) return ct['key'] === 'state' ? 'new' : undefined;
   const isPort =

@@ -1,4 +1,10 @@
-import { buildScriptPrologue, requireParent, buildLowerInterfaceLines, type Lines, type NicScriptContext } from './script-parts.ts';
+import {
+  buildScriptPrologue,
+  requireParent,
+  buildLowerInterfaceLines,
+  type Lines,
+  type NicScriptContext,
+} from './script-parts.ts';
 
 /** Sets `$found` to the interface's current name in the container, whose root may have renamed it. */
 const findInside: Lines = [
@@ -21,7 +27,9 @@ function finish({ nic: { mtu, queueLength } }: NicScriptContext, hwaddr?: string
 
 /** Wires an interface that is created for the container, and deleted when it stops. */
 export function wireStacked(wiring: NicScriptContext, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
-  const lower = buildLowerInterfaceLines(kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring);
+  const lower = buildLowerInterfaceLines(
+    kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring,
+  );
   const mode = { ipvlan: 'mode l2 bridge', macvlan: 'mode bridge', vlan: `id ${wiring.nic.vlan ?? 0}` }[kind];
   const undo = [...findInside, '[ -z "$found" ] || nsenter "--net=$net" ip link delete dev "$found"'];
   const hint = kind === 'vlan' ? 'another may have this VLAN, or ' : '';

@@ -1,6 +1,14 @@
 import { bridgeGroup } from '../nft-table.ts';
 import { routeProtocols } from '../route-protocols.ts';
-import { buildScriptPrologue, inheritMtu, requireParent, buildHostIsolationLines, buildLowerInterfaceLines, type Lines, type NicScriptContext } from './script-parts.ts';
+import {
+  buildScriptPrologue,
+  inheritMtu,
+  requireParent,
+  buildHostIsolationLines,
+  buildLowerInterfaceLines,
+  type Lines,
+  type NicScriptContext,
+} from './script-parts.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 
 const protocol = routeProtocols.routedNic;

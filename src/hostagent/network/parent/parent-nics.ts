@@ -74,10 +74,18 @@ export class ParentNics {
     await this.#guard.put(network, id, buildRules(this.#type, host), signal);
     if (this.#type === 'macvlan' && !nic.isDirect)
       enforcedNftTablesOf(this.#deps.commands).keep(`${dropRelayTable(id)}${buildRelayTable(id)}\n`);
-    const wiring = { host, nic, parent: network.parent ?? '', undoPath: portUndoScriptPathOf(portsDirectory, id) };
+    const wiring = {
+      host,
+      nic,
+      parent: network.parent ?? '',
+      undoPath: portUndoScriptPathOf(portsDirectory, id),
+    };
     const refusal =
       nic.refusal === undefined ? undefined : [`echo ${quoteForShell(nic.refusal)} >&2`, 'exit 1'];
-    await putPortScript(portsDirectory, id, [networkOwnerCommentOf(network), ...(refusal ?? wire(this.#type, wiring))]);
+    await putPortScript(portsDirectory, id, [
+      networkOwnerCommentOf(network),
+      ...(refusal ?? wire(this.#type, wiring)),
+    ]);
   }
 
   /** Reclaims what exited instances still hold, and restores what the host has lost for strays. Other NICs are kept by `expectNic`. */
@@ -96,7 +104,8 @@ export class ParentNics {
     for (const { id, undo } of plugged) {
       const { link, table } = macvlanRelayNamesOf(id);
       if (!(await isInUse(undo, links.has(id)))) await this.#undo(id, signal);
-      else if (links.get(id)?.flags.includes('UP') !== true || enforcedHostStateOf(commands).watches(id)) continue;
+      else if (links.get(id)?.flags.includes('UP') !== true || enforcedHostStateOf(commands).watches(id))
+        continue;
       else if (this.#type === 'routed') proxies.push(...listProxies(undo));
       else if (this.#type === 'macvlan' && !(links.has(link) && tables.includes(table)))
         await commands.run(portScriptCommand(portsDirectory, id), signal).catch(ignoreFailure);

@@ -23,7 +23,11 @@ export const onlyIfExitedArg = 'if-ended';
  * in the container's network namespace. `note` writes the undo script with the current values of `remembered`, so that a
  * later change of the network does not affect it. Call `note` before any change. Changes from before a reboot need no undo.
  */
-export function buildScriptPrologue({ host, nic, parent, undoPath }: NicScriptContext, undo: Lines, remembered: Lines = []): Lines {
+export function buildScriptPrologue(
+  { host, nic, parent, undoPath }: NicScriptContext,
+  undo: Lines,
+  remembered: Lines = [],
+): Lines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
   return [
     `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(nic.name)} undo=${quoteForShell(undoPath)} pid=$1`,

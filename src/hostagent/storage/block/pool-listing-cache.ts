@@ -24,7 +24,8 @@ export class PoolListingCache<Listing extends { readonly mark?: string }> {
     const state = this.#stateOf(pool);
     const { kept, version } = state;
     const atMs = this.#clock.monotonicMs();
-    if (freshness === 'recent' && kept !== undefined && atMs - kept.atMs < listingCacheTtlMs) return kept.listing;
+    if (freshness === 'recent' && kept !== undefined && atMs - kept.atMs < listingCacheTtlMs)
+      return kept.listing;
     state.kept = undefined;
     const listing = await list();
     // Not cached if the listing overlapped a change, which it may or may not show, or if the pool is missing and may return.

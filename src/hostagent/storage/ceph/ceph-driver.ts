@@ -118,7 +118,8 @@ async function apply(work: RbdWork, { action }: PoolLifecycleAction): Promise<vo
 }
 
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
-  if (!disk.name.startsWith(temporaryEntryPrefix)) await ensureNoLockHolder(work, disk, { isTakeover: false });
+  if (!disk.name.startsWith(temporaryEntryPrefix))
+    await ensureNoLockHolder(work, disk, { isTakeover: false });
   // An image renamed to a successor (`nameReplacementDisk`) replaces the volume, so a member that still had the volume mapped would
   // lose its writes. Raw disks are skipped: their file system's lock covers them, and the old volume may have none.
   if (image === nameReplacementDisk(volumeOrImageOfDisk(image)) && !isRawDisk(image))
@@ -133,7 +134,10 @@ async function remove(work: RbdWork, disk: Disk): Promise<void> {
       await removeImage(work, disk.id);
       return;
     } catch (error) {
-      if (!isHostError(error, 'Busy') || disk.name !== nameTemporaryDisk(work.pool, volumeOrImageOfDisk(disk.name)))
+      if (
+        !isHostError(error, 'Busy') ||
+        disk.name !== nameTemporaryDisk(work.pool, volumeOrImageOfDisk(disk.name))
+      )
         throw error;
       // Ceph may keep listing even an evicted client (its bug 58120). The rename frees the name for the next attempt.
       await evictClients(work, disk);

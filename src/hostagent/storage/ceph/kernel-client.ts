@@ -22,7 +22,10 @@ export const kernelClient: RbdClient = {
     return (await rbd(['map', image, '--options=noshare,noudev,ms_mode=prefer-crc'])).trim();
   },
   async resize({ image, rbd }, _device, sizeBytes) {
-    await rbd(['resize', '--no-progress', '--allow-shrink', `--size=${sizeBytes}B`, image], wholeDiskTimeoutMs);
+    await rbd(
+      ['resize', '--no-progress', '--allow-shrink', `--size=${sizeBytes}B`, image],
+      wholeDiskTimeoutMs,
+    );
   },
   async close({ files, pool, signal }, device) {
     if (device === undefined) return;

@@ -1,6 +1,12 @@
 import { HostError } from '../../exec/host-error.ts';
 import { listLoginArgs } from './ceph-login.ts';
-import { commandTimeoutMs, runJsonCommand, createCephTools, ignoreMatchingError, type CephTools } from './ceph-tools.ts';
+import {
+  commandTimeoutMs,
+  runJsonCommand,
+  createCephTools,
+  ignoreMatchingError,
+  type CephTools,
+} from './ceph-tools.ts';
 
 // rbd has a message of its own for a pool named `rbd`.
 const absence = /error opening pool .*\(2\)|error opening default pool|namespace .* does not exist/;
@@ -73,7 +79,10 @@ async function isAllOurs({ files, namespace, osdPool, pool, rados, signal }: Cep
   if ((await ignoreMatchingError(/error stat-ing .*\(2\)/, rados(['stat', madeObject]))) === undefined)
     return false;
   const where = [...listLoginArgs(pool.settings?.ceph), '--pool', osdPool];
-  return (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, commandTimeoutMs)) === '';
+  return (
+    (await files.run('sh', ['-c', foreignScript, 'list', namespace, ...where], signal, commandTimeoutMs)) ===
+    ''
+  );
 }
 
 async function deleteOsdPool({ ceph }: CephTools, name: string): Promise<boolean> {

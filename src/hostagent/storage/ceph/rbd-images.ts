@@ -50,7 +50,12 @@ async function cloneAtRest(tools: CephTools, from: string, image: string): Promi
   if ((await ignoreMatchingError(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
   // The snapshot gets its final name last, because an interrupted one has no object map, and cannot be cloned.
   const moment = await takeMoment(tools, from, image);
-  const naming = tools.rbd(['snap', 'rename', formatRbdImageSpec(tools, moment), formatRbdImageSpec(tools, base)]);
+  const naming = tools.rbd([
+    'snap',
+    'rename',
+    formatRbdImageSpec(tools, moment),
+    formatRbdImageSpec(tools, base),
+  ]);
   if ((await ignoreMatchingError(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
   await clone(tools, base, image);
 }

@@ -1,6 +1,11 @@
 import { dirname, join } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
-import { diskProgram, confinedToDirectory, withIdmappedMountNoSymlinks, inUserNamespace } from '../disk-program.ts';
+import {
+  diskProgram,
+  confinedToDirectory,
+  withIdmappedMountNoSymlinks,
+  inUserNamespace,
+} from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
 
@@ -84,22 +89,38 @@ export interface CopyFilesRequest {
  * Copies a directory's contents into an existing directory, and skips files that are up to date. It enters no
  * mount, and follows no symlink that the container's root places in its way.
  */
-export function copyFiles(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
+export function copyFiles(
+  commands: CommandRunner,
+  copying: CopyFilesRequest,
+  signal: AbortSignal,
+): Promise<void> {
   return copy(commands, copyScript, copying, signal);
 }
 
 /** The first pass of a copy from a tree in use. The result is incomplete until `copyChanges`. */
-export function precopyFiles(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
+export function precopyFiles(
+  commands: CommandRunner,
+  copying: CopyFilesRequest,
+  signal: AbortSignal,
+): Promise<void> {
   return copy(commands, precopyScript, copying, signal);
 }
 
 /** Makes the result of `precopyFiles` equal to its source. */
-export function copyChanges(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
+export function copyChanges(
+  commands: CommandRunner,
+  copying: CopyFilesRequest,
+  signal: AbortSignal,
+): Promise<void> {
   return copy(commands, changesScript, copying, signal);
 }
 
 /** Copies only what lies beside `rootfs/`, such as the state of a TPM. */
-export function copyFilesBesideRootfs(commands: CommandRunner, copying: CopyFilesRequest, signal: AbortSignal): Promise<void> {
+export function copyFilesBesideRootfs(
+  commands: CommandRunner,
+  copying: CopyFilesRequest,
+  signal: AbortSignal,
+): Promise<void> {
   return copy(commands, stateScript, copying, signal);
 }
 
@@ -114,7 +135,15 @@ async function copy(
   const [written, ids] =
     to.isHostRoot === true
       ? [confinedToDirectory(to.directory, words), { ...to.ids, ...stored }]
-      : [withIdmappedMountNoSymlinks(inUserNamespace(to.ids, words), to.directory, { base: to.storedAs }, to.ids), to.ids];
+      : [
+          withIdmappedMountNoSymlinks(
+            inUserNamespace(to.ids, words),
+            to.directory,
+            { base: to.storedAs },
+            to.ids,
+          ),
+          to.ids,
+        ];
   await commands.run(
     { ...withIdmappedMountNoSymlinks(written, from.directory, stored, ids), timeoutMs: copyTimeoutMs },
     signal,

@@ -131,7 +131,12 @@ export async function extractArchive(
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
   const command = { ...limitMemory(asContainerRoot(tree, words)), doing: `unpacking into ${tree.directory}` };
   try {
-    await runWithStreamedInput(sessions, command, (_output, until) => shortenLongTarPaths(archive(until), folding), signal);
+    await runWithStreamedInput(
+      sessions,
+      command,
+      (_output, until) => shortenLongTarPaths(archive(until), folding),
+      signal,
+    );
   } catch (error) {
     throw findDataLossError(error) ?? error;
   }

@@ -109,7 +109,12 @@ async function unpack(
   signal: AbortSignal,
 ): Promise<void> {
   await deps.trees.make(directory, signal, isForDisk || image.compression === 'disk');
-  const target = { directory, ids: fileAccessIdMapOf(ids, deps.idMap), storedAs: deps.trees.rootOf(ids), allowance };
+  const target = {
+    directory,
+    ids: fileAccessIdMapOf(ids, deps.idMap),
+    storedAs: deps.trees.rootOf(ids),
+    allowance,
+  };
   await unpackWithinLimit(
     image,
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),

@@ -39,7 +39,11 @@ export async function packTree(
   const exclusion = excluded === undefined ? [] : ['--anchored', `--exclude=./${excluded}`];
   async function* read(): AsyncGenerator<Buffer> {
     if (flags !== undefined) yield packing === 'gzip' ? gzipSync(flags) : flags;
-    yield* streamCommandOutput(sessions, describePacking(tree, [...tarPrograms[packing], ...exclusion]), signal);
+    yield* streamCommandOutput(
+      sessions,
+      describePacking(tree, [...tarPrograms[packing], ...exclusion]),
+      signal,
+    );
   }
   return Readable.from(read(), { objectMode: false });
 }

@@ -14,7 +14,11 @@ type Findings = ReadonlyMap<string, { readonly cause: string; readonly detail: s
 const privilegedKinds = ['attribute', 'device', 'flags'];
 
 /** Returns what is needed to copy the tree. Throws `NotSupported` if no method can copy it. */
-export async function scanCopyRequirements(files: PoolFiles, tree: OwnedTree, signal: AbortSignal): Promise<TreeCopyRequirements> {
+export async function scanCopyRequirements(
+  files: PoolFiles,
+  tree: OwnedTree,
+  signal: AbortSignal,
+): Promise<TreeCopyRequirements> {
   const { directory, owner, ids, storedAs } = tree;
   // Only trees with unshifted IDs can hold a privileged container's files.
   const isShifted = storedAs !== 0;

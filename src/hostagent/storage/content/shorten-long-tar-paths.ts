@@ -29,7 +29,10 @@ export interface PathShorteningOptions {
  * it has to be renamed, highest level first. A list of file flags becomes `STASH/flags`. Confinement does not
  * depend on this: tar still checks every name.
  */
-export async function* shortenLongTarPaths(archive: AsyncIterable<Buffer>, folding: PathShorteningOptions): AsyncGenerator<Buffer> {
+export async function* shortenLongTarPaths(
+  archive: AsyncIterable<Buffer>,
+  folding: PathShorteningOptions,
+): AsyncGenerator<Buffer> {
   const chunks = archive[Symbol.asyncIterator]();
   try {
     yield* foldEntries(createByteReader(chunks), folding);

@@ -127,7 +127,11 @@ export function volumeOfTemporaryEntry({ trees }: TreeDriver, entry: string): st
 }
 
 /** Lists the pool. Throws if the location holds another pool, or is a mount point without its disk. */
-export async function inspectPool(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolDirectoryContents> {
+export async function inspectPool(
+  files: PoolFiles,
+  pool: PoolRef,
+  signal: AbortSignal,
+): Promise<PoolDirectoryContents> {
   const place = await files.look(pool, signal);
   if (place.mark === pool.uid) return place;
   throw new HostError('NotFound', `looking for pool ${pool.name}: it is not at ${pool.source}`);

@@ -1,5 +1,11 @@
 import { join } from 'node:path';
-import { idCountFromOwnerGid, minIdCount, ownerGidOfIdRange, idMapFromOwner, type IdMap } from '../../id-map.ts';
+import {
+  idCountFromOwnerGid,
+  minIdCount,
+  ownerGidOfIdRange,
+  idMapFromOwner,
+  type IdMap,
+} from '../../id-map.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
@@ -11,10 +17,16 @@ export type OwnerTools = Pick<TreeDriverDeps, 'files' | 'idMap'>;
 export const sharedVolumeIdMap: IdMap = { base: 0, count: 65_536 };
 
 /** Reads the ID map that `setTreeOwner` has recorded on a volume's directory, possibly on another host. */
-export async function readRecordedIdMap(files: PoolFiles, directory: string, signal: AbortSignal): Promise<IdMap> {
+export async function readRecordedIdMap(
+  files: PoolFiles,
+  directory: string,
+  signal: AbortSignal,
+): Promise<IdMap> {
   const answer = await files.run('stat', ['--format=%u %g', '--', directory], signal);
   const [base = 0, group = 0] = answer.split(' ').map(Number);
-  return base === sharedVolumeIdMap.base ? sharedVolumeIdMap : { base, count: idCountFromOwnerGid(base, group) };
+  return base === sharedVolumeIdMap.base
+    ? sharedVolumeIdMap
+    : { base, count: idCountFromOwnerGid(base, group) };
 }
 
 export async function readIds(

@@ -39,7 +39,11 @@ export function addReadPrivileges(tree: OwnedTree, rights: CopyPrivileges): Owne
 }
 
 /** Returns the tree with the least rights that can write such files to it. Throws `NotSupported` if they are not allowed. */
-export function addWritePrivileges(tree: OwnedTree, needs: TreeCopyRequirements, allowance: PrivilegeLimit): OwnedTree {
+export function addWritePrivileges(
+  tree: OwnedTree,
+  needs: TreeCopyRequirements,
+  allowance: PrivilegeLimit,
+): OwnedTree {
   if (!needs.isPrivileged && needs.highestId < allowance.idCount)
     return needs.highestId < tree.ids.count ? tree : widen(tree, allowance.idCount);
   if (allowance.isPrivileged) return { ...tree, isHostRoot: true };

@@ -21,7 +21,13 @@ export interface DirectoryTreeBackend {
    */
   copy(from: string, directory: string, ids: IdMap, signal: AbortSignal, replaced?: string): Promise<void>;
   /** Like `copy`, for a backend that does most of the work without pausing the writers. */
-  capture?(from: string, directory: string, ids: IdMap, writers: VolumeWriters, signal: AbortSignal): Promise<void>;
+  capture?(
+    from: string,
+    directory: string,
+    ids: IdMap,
+    writers: VolumeWriters,
+    signal: AbortSignal,
+  ): Promise<void>;
   /** Returns the bytes that the tree shares with no other. Absent if trees share nothing. */
   measureOwn?(directory: string, signal: AbortSignal): Promise<number>;
   /** Succeeds if the directory does not exist. */

@@ -14,7 +14,12 @@ import { extractTree } from '../content/extract-archive.ts';
 import { archiveTree } from '../content/pack-tree.ts';
 import type { TreeCopyRequirements } from '../content/tree-copy-requirements.ts';
 import { setTreeOwner, readTreeOwnership, fileAccessIdMapOf } from '../content/tree-owners.ts';
-import { privilegeLimitOf, addWritePrivileges, addReadPrivileges, copyPrivilegesFor } from '../content/tree-rights.ts';
+import {
+  privilegeLimitOf,
+  addWritePrivileges,
+  addReadPrivileges,
+  copyPrivilegesFor,
+} from '../content/tree-rights.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { VolumeWriters } from '../driver.ts';

@@ -48,7 +48,10 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   };
 }
 
-function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string) => boolean): DirectoryTreeBackend {
+function createDirectories(
+  deps: DirDriverDeps,
+  mayLackQuota: (directory: string) => boolean,
+): DirectoryTreeBackend {
   const { files } = deps;
   const make: DirectoryTreeBackend['make'] = async (directory, signal) => {
     await files.run(diskProgram, ['project', directory], signal);

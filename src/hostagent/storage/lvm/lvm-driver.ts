@@ -32,7 +32,8 @@ const maxMetadataBytes = 15 * 1024 ** 3;
 
 /** A pool is a volume group, and each disk a logical volume in it. */
 export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): StorageDriver {
-  const at = (pool: PoolRef, signal: AbortSignal): VolumeGroupContext => describeGroup(deps.files, pool, signal);
+  const at = (pool: PoolRef, signal: AbortSignal): VolumeGroupContext =>
+    describeGroup(deps.files, pool, signal);
   const isThin = ({ settings }: PoolRef): boolean => settings?.lvm?.provisioning !== 'Thick';
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
@@ -102,7 +103,11 @@ async function list(group: VolumeGroupContext, scratchInUse: ReadonlySet<string>
 }
 
 /** LVM's listing waits for running changes, so a volume that it shows as suspended was left by a killed LVM command. */
-function findLeftovers({ pool }: VolumeGroupContext, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
+function findLeftovers(
+  { pool }: VolumeGroupContext,
+  rows: readonly Row[],
+  scratchInUse: ReadonlySet<string>,
+) {
   return {
     suspended: readDisks(
       pool.uid,
@@ -114,7 +119,11 @@ function findLeftovers({ pool }: VolumeGroupContext, rows: readonly Row[], scrat
   };
 }
 
-async function apply(group: VolumeGroupContext, step: PoolLifecycleAction, scratchInUse: ReadonlySet<string>): Promise<void> {
+async function apply(
+  group: VolumeGroupContext,
+  step: PoolLifecycleAction,
+  scratchInUse: ReadonlySet<string>,
+): Promise<void> {
   switch (step.action) {
     case 'createPool':
       return createPool(group, step.sizeBytes);
@@ -125,8 +134,13 @@ async function apply(group: VolumeGroupContext, step: PoolLifecycleAction, scrat
     case 'deletePool':
       return deletePool(group).catch(withoutLvm(undefined));
     case 'removeLeftovers': {
-      const { suspended, scratch } = findLeftovers(group, await runLvmReport(group, 'lvs', listed), scratchInUse);
-      for (const { id } of suspended) await runLvmChange(group, 'lvchange', '--refresh', `${group.name}/${id}`);
+      const { suspended, scratch } = findLeftovers(
+        group,
+        await runLvmReport(group, 'lvs', listed),
+        scratchInUse,
+      );
+      for (const { id } of suspended)
+        await runLvmChange(group, 'lvchange', '--refresh', `${group.name}/${id}`);
       for (const id of scratch) await removeVolume(group, id);
     }
   }
@@ -193,17 +207,30 @@ async function growGroup(group: VolumeGroupContext, sizeBytes: number): Promise<
 /** Grows the thin pool's metadata. This must precede growing the data, which takes all remaining space. */
 async function growMetadata(group: VolumeGroupContext, thinPool: string): Promise<void> {
   const { device, freeBytes } = await readOwnDisk(group);
-  const [thin] = await runLvmReport(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
+  const [thin] = await runLvmReport(
+    group,
+    'lvs',
+    'lv_size,lv_metadata_size,chunk_size,vg_extent_size',
+    thinPool,
+  );
   const read = (field: string): number => Number(thin?.[field]);
   const chunks = (read('lv_size') + freeBytes) / read('chunk_size');
   const lacking = Math.min(chunks * metadataBytesPerChunk, maxMetadataBytes) - read('lv_metadata_size');
   const moreBytes = Math.ceil(lacking / read('vg_extent_size')) * read('vg_extent_size');
   // Twice the space is needed, because LVM keeps a spare metadata volume of the same size.
   if (moreBytes > 0 && 2 * moreBytes <= freeBytes)
-    await runLvmChange(group, 'lvextend', `--poolmetadatasize=+${moreBytes}b`, `${group.name}/${thinPool}`, device);
+    await runLvmChange(
+      group,
+      'lvextend',
+      `--poolmetadatasize=+${moreBytes}b`,
+      `${group.name}/${thinPool}`,
+      device,
+    );
 }
 
-async function readOwnDisk(group: VolumeGroupContext): Promise<{ readonly device: string; readonly freeBytes: number }> {
+async function readOwnDisk(
+  group: VolumeGroupContext,
+): Promise<{ readonly device: string; readonly freeBytes: number }> {
   const rows = await runLvmReport(group, 'pvs', 'pv_name,pv_uuid,pv_free');
   const { pv_name: device, pv_free: free } = rows.find((row) => row['pv_uuid'] === group.uuid) ?? {};
   if (device !== undefined) return { device, freeBytes: Number(free) };

@@ -150,6 +150,10 @@ async function isOurs({ files, pool, signal, uuid }: VolumeGroupContext): Promis
   );
 }
 
-async function script({ files, signal }: VolumeGroupContext, text: string, ...args: readonly string[]): Promise<string> {
+async function script(
+  { files, signal }: VolumeGroupContext,
+  text: string,
+  ...args: readonly string[]
+): Promise<string> {
   return (await files.run('sh', ['-c', text, 'disk', ...args], signal, diskMs)).trim();
 }

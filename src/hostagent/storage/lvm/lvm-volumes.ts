@@ -24,7 +24,11 @@ dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync --
 const rawCopyScript = 'exec dd if="$1" of="$2" bs=4M iflag=direct oflag=direct conv=fsync status=none';
 const slowestBytesPerMs = 10_000;
 
-export async function createVolume(group: VolumeGroupContext, name: string, sizeBytes: number): Promise<Disk> {
+export async function createVolume(
+  group: VolumeGroupContext,
+  name: string,
+  sizeBytes: number,
+): Promise<Disk> {
   const place =
     group.thinPool === undefined
       ? [`--size=${sizeBytes}b`, '--wipesignatures=n', group.name]
@@ -110,7 +114,14 @@ export function removeVolume(group: VolumeGroupContext, id: string): Promise<voi
 export async function activate(group: VolumeGroupContext, { id }: Disk): Promise<string> {
   const device = deviceOf(group, id);
   if (!existsSync(device))
-    await runLvmChange(group, 'lvchange', '--yes', '--activate=y', '--ignoreactivationskip', pathOf(group, id));
+    await runLvmChange(
+      group,
+      'lvchange',
+      '--yes',
+      '--activate=y',
+      '--ignoreactivationskip',
+      pathOf(group, id),
+    );
   return device;
 }
 

@@ -33,7 +33,9 @@ export function withVolumeLockNoRecovery<T>(
   subject: string,
   task: (turn: LockedVolumeContext) => Promise<T>,
 ): Promise<T> {
-  return work.turns.take(directoryOf(work, subject), work.signal, async () => task(await listPoolDisks(work)));
+  return work.turns.take(directoryOf(work, subject), work.signal, async () =>
+    task(await listPoolDisks(work)),
+  );
 }
 
 /** Builds a disk under a temporary name (a draft), then renames it to `name`, replacing any disk of that name. */
@@ -50,7 +52,11 @@ export async function withTemporaryDisk(
   });
 }
 
-export async function commitTemporaryDisk(turn: LockedVolumeContext, draft: Disk, name: string): Promise<void> {
+export async function commitTemporaryDisk(
+  turn: LockedVolumeContext,
+  draft: Disk,
+  name: string,
+): Promise<void> {
   const former = findDisk(turn, name);
   const { keepAs } = turn;
   await unmount(turn, draft.name, draft);
@@ -60,7 +66,11 @@ export async function commitTemporaryDisk(turn: LockedVolumeContext, draft: Disk
     // The old disk must be kept, so the draft does not become a successor (a pending replacement): after a crash, any step
     // that finds a successor deletes the old disk.
     await turn.fileSystems.rename(turn.pool, former, keepAs, withoutCancellation(turn).signal);
-    return commitTemporaryDisk({ ...(await listPoolDisks(withoutCancellation(turn))), keepAs: undefined }, draft, name);
+    return commitTemporaryDisk(
+      { ...(await listPoolDisks(withoutCancellation(turn))), keepAs: undefined },
+      draft,
+      name,
+    );
   }
   const isTaken = former !== undefined;
   const next = isTaken ? nameReplacementDisk(name) : name;
@@ -113,7 +123,12 @@ export async function removeDiskIfExists(turn: LockedVolumeContext, name: string
 }
 
 /** Flushes the file system first. It is not frozen, because it would stay frozen if this process exited. */
-export async function clone(work: PoolCallContext, from: Disk, name: string, how?: CloneOptions): Promise<Disk> {
+export async function clone(
+  work: PoolCallContext,
+  from: Disk,
+  name: string,
+  how?: CloneOptions,
+): Promise<Disk> {
   await flush(work, from.name);
   return work.fileSystems.clone(work.pool, from, name, work.signal, how);
 }

@@ -3,7 +3,10 @@ import type { PoolRef } from '../driver.ts';
 import type { DiskStreams } from './disk-streams.ts';
 
 /** The interface of a backend that gives each volume its own file system. The rules of `BlockDevices` apply. */
-export interface FileSystemBackend extends Omit<BlockDevices, 'canHoldRawDisks' | 'create' | 'map' | 'resize'> {
+export interface FileSystemBackend extends Omit<
+  BlockDevices,
+  'canHoldRawDisks' | 'create' | 'map' | 'resize'
+> {
   /** Creates an empty file system. The size applies only to backends that need one. */
   create(pool: PoolRef, name: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<Disk>;
   /** Mounts on an existing directory that has no mount. `unmap` is called after the unmount. */

@@ -6,7 +6,13 @@ import { buildReceiveBlocksCommand, buildSendBlocksCommand } from '../../transfe
 import type { Disk } from '../block/block-devices.ts';
 import { copyTimeoutMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
-import { setTreeOwner, readIds, readRecordedIdMap, sharedVolumeIdMap, fileAccessIdMapOf } from '../content/tree-owners.ts';
+import {
+  setTreeOwner,
+  readIds,
+  readRecordedIdMap,
+  sharedVolumeIdMap,
+  fileAccessIdMapOf,
+} from '../content/tree-owners.ts';
 import { exceedsDefaultPrivileges, type PrivilegeLimit } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { unpackImage } from '../content/unpack-image.ts';
@@ -71,12 +77,20 @@ export async function fillDisk(
     return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
-  const disk = await clone(turn, findDisk(turn, nameReplacementDisk(origin)) ?? requireDisk(turn, origin), name);
+  const disk = await clone(
+    turn,
+    findDisk(turn, nameReplacementDisk(origin)) ?? requireDisk(turn, origin),
+    name,
+  );
   return (await isMarkedAs(turn, from.volume, shape)) ? disk : markOwner(turn, disk, shape);
 }
 
 /** Whether the volume, and so its snapshots and clones, has the wanted owner. False if that is unknown without mounting it. */
-async function isMarkedAs(work: PoolCallContext, volume: string, { isShared, idCount }: VolumeShape): Promise<boolean> {
+async function isMarkedAs(
+  work: PoolCallContext,
+  volume: string,
+  { isShared, idCount }: VolumeShape,
+): Promise<boolean> {
   // An empty mount point is owned by root too, so only another owner proves that the mounted volume is marked.
   if (isShared === true || idCount !== undefined) return false;
   const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedVolumeIdMap);
@@ -95,8 +109,16 @@ export async function createEmptyFileSystem(
 }
 
 /** Like `createEmptyFileSystem`, with a blank raw disk. */
-export async function createFileSystemWithRawDisk(work: PoolCallContext, name: string, space: DiskSpace): Promise<Disk> {
-  return addRawDisk(work, await createEmptyFileSystem(work, name, fileSystemSizeForRawDisk(space)), space.diskBytes);
+export async function createFileSystemWithRawDisk(
+  work: PoolCallContext,
+  name: string,
+  space: DiskSpace,
+): Promise<Disk> {
+  return addRawDisk(
+    work,
+    await createEmptyFileSystem(work, name, fileSystemSizeForRawDisk(space)),
+    space.diskBytes,
+  );
 }
 
 /**
@@ -121,7 +143,10 @@ export async function markOwner(work: PoolCallContext, disk: Disk, shape: Volume
   return disk;
 }
 
-export function privilegeLimitOfVolume({ isShared, idCount }: VolumeShape, isPrivileged: boolean): PrivilegeLimit {
+export function privilegeLimitOfVolume(
+  { isShared, idCount }: VolumeShape,
+  isPrivileged: boolean,
+): PrivilegeLimit {
   return { idCount: isShared === true ? maxIds : roundIdCount(idCount), isPrivileged };
 }
 
@@ -144,7 +169,8 @@ async function unpack(
 ): Promise<Disk> {
   const { disk: space } = shape;
   if (space === undefined) return unpackFiles(turn, name, image, shape);
-  if (image === undefined) return markOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
+  if (image === undefined)
+    return markOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
   // The programs that read a tenant's image are confined to a file system, and never get a device.
   const scratch = nameUnpackScratchDisk(turn.pool, volumeOrImageOfDisk(name));
   await removeDiskIfExists(turn, scratch);
@@ -198,7 +224,11 @@ async function unpackFiles(
 /**
  * Returns the cached disk of an image that volumes are cloned from, or undefined if this volume should be unpacked directly.
  */
-async function findKept(turn: LockedVolumeContext, from: ImageOrigin, shape: VolumeShape): Promise<Disk | undefined> {
+async function findKept(
+  turn: LockedVolumeContext,
+  from: ImageOrigin,
+  shape: VolumeShape,
+): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
   const isRaw = shape.disk !== undefined;
   const { fileSystems, pool } = turn;
@@ -224,7 +254,8 @@ async function findKept(turn: LockedVolumeContext, from: ImageOrigin, shape: Vol
     if (other !== undefined) return (other.raw !== undefined) === isRaw ? other : undefined;
     if (moreBytes > 0 && isHostError(error, 'NoSpace')) return undefined;
     // All tenants get clones of a cached image, so an image that needs more privileges is unpacked for each volume.
-    if (isHostError(error, 'NotSupported') && exceedsDefaultPrivileges(privilegeLimitOfVolume(shape, false))) return undefined;
+    if (isHostError(error, 'NotSupported') && exceedsDefaultPrivileges(privilegeLimitOfVolume(shape, false)))
+      return undefined;
     throw error;
   }
 }
@@ -245,7 +276,10 @@ async function keep(
 }
 
 /** Returns the length of the disk file in a volume's directory, and the space that the other files take. */
-async function measureDiskFile({ files, signal }: PoolCallContext, directory: string): Promise<Required<DiskSpace>> {
+async function measureDiskFile(
+  { files, signal }: PoolCallContext,
+  directory: string,
+): Promise<Required<DiskSpace>> {
   const output = await files.run('sh', ['-c', measureScript, 'measure', directory], signal, copyTimeoutMs);
   const [spareBytes = 0, diskBytes] = output.trim().split('\n').map(Number);
   if (diskBytes !== undefined) return { diskBytes, spareBytes };

@@ -40,7 +40,11 @@ export function createMountedDriver({ name, defaultSource, ...given }: MountedDr
     readers: new Map(),
     turns: new KeyedMutex(),
   };
-  const begin = (pool: PoolRef, signal: AbortSignal, report: ReportProgress = () => undefined): PoolCallContext => ({
+  const begin = (
+    pool: PoolRef,
+    signal: AbortSignal,
+    report: ReportProgress = () => undefined,
+  ): PoolCallContext => ({
     ...tools,
     ...known,
     pool,

@@ -9,7 +9,13 @@ import { findRawDevice, unlinkRawDevice, isRawDisk, denyRawDeviceAccess } from '
 import { mapRawDisk, requireRawDiskPresent, requireRawIdle, unmapRawDisk } from '../raw/raw-disks.ts';
 import { readMounts } from '../../../base/read-mounts.ts';
 import { volumeOrImageOfDisk } from './disk-names.ts';
-import { findDisk, directoryOf, requireDisk, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
+import {
+  findDisk,
+  directoryOf,
+  requireDisk,
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 
 export const flushTimeoutMs = 10 * 60_000;
 
@@ -61,7 +67,10 @@ export async function mountWithLocalIdMap(
     readRecordedIdMap(files, directory, signal),
     requireRawDiskPresent(work, disk),
   ]);
-  const own = base === sharedVolumeIdMap.base ? sharedVolumeIdMap : await ids.take(volumeOrImageOfDisk(disk.name), count);
+  const own =
+    base === sharedVolumeIdMap.base
+      ? sharedVolumeIdMap
+      : await ids.take(volumeOrImageOfDisk(disk.name), count);
   if (own.base !== base) await setTreeOwner(files, own, directory, signal);
   return directory;
 }

@@ -4,12 +4,20 @@ import { namePartlyReceivedEntry } from '../../transfer/transfer-entries.ts';
 import { classifyPoolEntries, temporaryEntryPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { ListingFreshness, PoolObservation } from '../driver.ts';
 import { ownerOfRawDisk } from '../raw/raw-device.ts';
-import { nameTemporaryDisk, nameUnpackScratchDisk, nameReplacementDisk, volumeOrImageOfDisk } from './disk-names.ts';
+import {
+  nameTemporaryDisk,
+  nameUnpackScratchDisk,
+  nameReplacementDisk,
+  volumeOrImageOfDisk,
+} from './disk-names.ts';
 import { removeDiskIfExists, withVolumeLockNoRecovery } from './drafts.ts';
 import { listPossiblyMappedDisks, listMounted, removeDirectory, unmount } from './mounts.ts';
 import { directoryOf, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
 
-export async function observePool(work: PoolCallContext, freshness?: ListingFreshness): Promise<PoolObservation> {
+export async function observePool(
+  work: PoolCallContext,
+  freshness?: ListingFreshness,
+): Promise<PoolObservation> {
   const { attached, fileSystems, pool, signal } = work;
   const { mark, disks, hasLeftovers = false } = await fileSystems.list(pool, signal, freshness);
   if (mark !== pool.uid) {
@@ -37,7 +45,8 @@ export async function observePool(work: PoolCallContext, freshness?: ListingFres
 function countAs(name: string): string {
   const owner = ownerOfRawDisk(name);
   const subject = volumeOrImageOfDisk(owner ?? name);
-  if (owner !== undefined) return subject.startsWith(imagePrefix) ? subject : namePartlyReceivedEntry(subject);
+  if (owner !== undefined)
+    return subject.startsWith(imagePrefix) ? subject : namePartlyReceivedEntry(subject);
   return name === nameReplacementDisk(subject) ? subject : name;
 }
 
@@ -47,7 +56,8 @@ export async function removeLeftovers(work: PoolCallContext): Promise<void> {
   if (mark !== pool.uid) return;
   for (const subject of await findUntidy({ ...work, disks })) {
     await withVolumeLockNoRecovery(work, subject, async (turn) => {
-      for (const name of await listUnread(turn)) if (volumeOrImageOfDisk(name) === subject) await unmount(turn, name);
+      for (const name of await listUnread(turn))
+        if (volumeOrImageOfDisk(name) === subject) await unmount(turn, name);
       await removeDiskIfExists(turn, nameTemporaryDisk(pool, subject));
       await removeDiskIfExists(turn, nameUnpackScratchDisk(pool, subject));
     });
@@ -81,7 +91,9 @@ export async function deletePool(work: PoolCallContext): Promise<void> {
   await fileSystems.apply(pool, { action: 'openPool' }, signal);
   const turn = { ...work, disks: await listOwn(work) };
   const names = turn.disks.map(({ name }) => name);
-  const kept = names.filter((name) => !name.startsWith(temporaryEntryPrefix) && !name.startsWith(imagePrefix));
+  const kept = names.filter(
+    (name) => !name.startsWith(temporaryEntryPrefix) && !name.startsWith(imagePrefix),
+  );
   if (kept.length > 0)
     throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${kept.slice(0, 5).join(', ')}`);
   for (const name of names) await removeDiskIfExists(turn, name);
@@ -89,7 +101,11 @@ export async function deletePool(work: PoolCallContext): Promise<void> {
   await fileSystems.apply(pool, { action: 'deletePool' }, signal);
 }
 
-async function listOwn({ fileSystems, pool, signal }: PoolCallContext): Promise<LockedVolumeContext['disks']> {
+async function listOwn({
+  fileSystems,
+  pool,
+  signal,
+}: PoolCallContext): Promise<LockedVolumeContext['disks']> {
   const { mark, disks } = await fileSystems.list(pool, signal);
   return mark === pool.uid ? disks : [];
 }

@@ -13,7 +13,11 @@ import {
   createStreamTag,
 } from '../../transfer/transfer-entries.ts';
 import { withProgress } from '../../transfer/transfer-progress.ts';
-import type { CrossClusterSnapshotSource, ReceiveVolumeRequest, VolumeSource } from '../../transfer/volume-transfer.ts';
+import type {
+  CrossClusterSnapshotSource,
+  ReceiveVolumeRequest,
+  VolumeSource,
+} from '../../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { setTreeOwner, sharedVolumeIdMap, fileAccessIdMapOf } from '../content/tree-owners.ts';
@@ -29,9 +33,20 @@ import {
 import type { DiskSpace } from '../file-system-size-for-disk-file.ts';
 import { formatWithRawDisk, type DiskStreams, type StreamPart } from './disk-streams.ts';
 import { clone, removeDiskIfExists, commitTemporaryDisk, withTemporaryDisk } from './drafts.ts';
-import { privilegeLimitOfVolume, createEmptyFileSystem, createFileSystemWithRawDisk, markOwner } from './fill-disk.ts';
+import {
+  privilegeLimitOfVolume,
+  createEmptyFileSystem,
+  createFileSystemWithRawDisk,
+  markOwner,
+} from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
-import { directoryOf, findDisk, listPoolDisks, requireDisk, type LockedVolumeContext } from './pool-call-context.ts';
+import {
+  directoryOf,
+  findDisk,
+  listPoolDisks,
+  requireDisk,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 import { measureVolumeShape } from './sizes.ts';
 
 /** Receives the missing snapshots, and then the volume. Each gets its name only when it is complete. */
@@ -42,13 +57,19 @@ export async function receiveDisk(turn: LockedVolumeContext, asked: ReceiveVolum
     if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
     const report = (progress: string): void =>
       turn.report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
-    await receivePart(await listPoolDisks({ ...turn, report }), { ...reception, isChanging: false }, snapshot);
+    await receivePart(
+      await listPoolDisks({ ...turn, report }),
+      { ...reception, isChanging: false },
+      snapshot,
+    );
   }
   if (reception.isLeftOut !== true) await receivePart(await listPoolDisks(turn), reception, undefined);
   else if (!isChanging && space !== undefined) {
     // Create the raw disk at its full size now, because a live move writes into it and cannot resize it.
     const now = await listPoolDisks(turn);
-    await withTemporaryDisk(now, volume, async (draft) => markOwner(now, await createFileSystemWithRawDisk(now, draft, space), offer));
+    await withTemporaryDisk(now, volume, async (draft) =>
+      markOwner(now, await createFileSystemWithRawDisk(now, draft, space), offer),
+    );
   }
   if (isChanging || reception.isRepeated === true) return;
   const now = await listPoolDisks(turn);

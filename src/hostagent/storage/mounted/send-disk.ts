@@ -34,7 +34,10 @@ import {
 import { measureVolumeShape } from './sizes.ts';
 
 /** Sends the volume as files, which every driver can receive, or as the backend's native stream. */
-export async function* sendDisk(work: PoolCallContext, { volume, call, input }: SendVolumeRequest): AsyncGenerator<Buffer> {
+export async function* sendDisk(
+  work: PoolCallContext,
+  { volume, call, input }: SendVolumeRequest,
+): AsyncGenerator<Buffer> {
   const { sessions, signal } = work;
   if (call.kind === 'end') return dropSent(work, volume, call.tag);
   const snapshot = call.kind === 'offer' ? undefined : call.snapshot;
@@ -49,10 +52,17 @@ export async function* sendDisk(work: PoolCallContext, { volume, call, input }: 
 }
 
 /** Returns the privileges that packing needs. Separate from `packDisk`, whose errors reach the client without their message. */
-export async function findArchivePrivileges(work: PoolCallContext, snapshot: SnapshotRef): Promise<CopyPrivileges> {
+export async function findArchivePrivileges(
+  work: PoolCallContext,
+  snapshot: SnapshotRef,
+): Promise<CopyPrivileges> {
   await using read = await mountForReading(work, nameSnapshot(snapshot));
   return copyPrivilegesFor(
-    await scanCopyRequirements(work.files, await readTreeOwnership(work, read.directory, work.signal), work.signal),
+    await scanCopyRequirements(
+      work.files,
+      await readTreeOwnership(work, read.directory, work.signal),
+      work.signal,
+    ),
   );
 }
 
@@ -89,7 +99,8 @@ async function dropSent(work: PoolCallContext, volume: string, tag: string): Pro
   // Not cancellable: the receiver waits only briefly for this cleanup, and a skipped one would waste space for a day.
   await withVolumeLock(withoutCancellation(work), volume, async (turn) => {
     for (const { name } of turn.disks)
-      if ((ownerOfRawDisk(name) ?? name).startsWith(nameSentBaseCopy(volume, tag))) await removeDiskIfExists(turn, name);
+      if ((ownerOfRawDisk(name) ?? name).startsWith(nameSentBaseCopy(volume, tag)))
+        await removeDiskIfExists(turn, name);
   });
 }
 

@@ -3,14 +3,25 @@ import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
-import { fileSystemSizeForRawDisk, fileSystemSizeForDiskFile, type DiskSpace } from '../file-system-size-for-disk-file.ts';
+import {
+  fileSystemSizeForRawDisk,
+  fileSystemSizeForDiskFile,
+  type DiskSpace,
+} from '../file-system-size-for-disk-file.ts';
 import { readRecordedIdMap, sharedVolumeIdMap } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import { clone, withTemporaryDisk } from './drafts.ts';
 import type { FixedSizeOperations } from './file-system-backend.ts';
 import type { VolumeShape } from './fill-disk.ts';
 import { attach, unmount } from './mounts.ts';
-import { findDisk, directoryOf, listPoolDisks, requireDisk, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
+import {
+  findDisk,
+  directoryOf,
+  listPoolDisks,
+  requireDisk,
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 import { nameReplacementDisk } from './disk-names.ts';
 
 /** Measures a disk, which must be mounted. */
@@ -28,7 +39,9 @@ export async function measureVolumeShape(work: PoolCallContext, disk: Disk): Pro
     idCount: count > sharedVolumeIdMap.count ? count : undefined,
     // The size that the volume needs if its disk is stored as a file.
     sizeBytes:
-      ownBytes === undefined || diskBytes === undefined ? ownBytes : ownBytes + fileSystemSizeForDiskFile({ diskBytes }),
+      ownBytes === undefined || diskBytes === undefined
+        ? ownBytes
+        : ownBytes + fileSystemSizeForDiskFile({ diskBytes }),
     disk: diskBytes === undefined ? undefined : { diskBytes },
   };
 }
@@ -85,7 +98,11 @@ async function resize(
 }
 
 /** Grows the volume to fit `wanted`, and returns its directory. Throws if its disk file needs more: no quota counted that. */
-export async function ensureSpace(turn: LockedVolumeContext, name: string, wanted: DiskSpace): Promise<string> {
+export async function ensureSpace(
+  turn: LockedVolumeContext,
+  name: string,
+  wanted: DiskSpace,
+): Promise<string> {
   const {
     files,
     fileSystems: { capacity },

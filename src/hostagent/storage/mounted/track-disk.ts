@@ -7,7 +7,13 @@ import { readTreeOwnership } from '../content/tree-owners.ts';
 import type { SnapshotRef } from '../driver.ts';
 import { findRawDevice } from '../raw/raw-device.ts';
 import type { ChangeTrackedSnapshot } from '../change-tracked-snapshot.ts';
-import { findDisk, listPoolDisks, requireDisk, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
+import {
+  findDisk,
+  listPoolDisks,
+  requireDisk,
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 import { mountForReading } from './send-disk.ts';
 
 /** See `Cloning.mark`. */

@@ -7,10 +7,22 @@ import type { StorageStep, VolumeOrigin } from '../driver.ts';
 import { nameRawDisk, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { growRawDisk } from '../raw/raw-disks.ts';
 import { volumeOrImageOfDisk } from './disk-names.ts';
-import { clone, removeDiskIfExists, withVolumeLock, withVolumeLockNoRecovery, createNamedClone, withTemporaryDisk } from './drafts.ts';
+import {
+  clone,
+  removeDiskIfExists,
+  withVolumeLock,
+  withVolumeLockNoRecovery,
+  createNamedClone,
+  withTemporaryDisk,
+} from './drafts.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listPossiblyMappedDisks, mountWithLocalIdMap, unmount, flush } from './mounts.ts';
-import { findDisk, requireDisk, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
+import {
+  findDisk,
+  requireDisk,
+  type PoolCallContext,
+  type LockedVolumeContext,
+} from './pool-call-context.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
 import { limitVolume, ensureSpace, measureVolumeShape } from './sizes.ts';
 import { findTracker, nameChangeBaseline } from './track-disk.ts';

@@ -2,7 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { receiverTagOf } from '../../transfer/volume-transfer.ts';
-import type { BlockDevices, Disk, DiskListing, PoolLifecycleAction, CloneOptions } from '../block/block-devices.ts';
+import type {
+  BlockDevices,
+  Disk,
+  DiskListing,
+  PoolLifecycleAction,
+  CloneOptions,
+} from '../block/block-devices.ts';
 import { pendingRemovalPrefix, temporaryEntryPrefix } from '../content/tree-entries.ts';
 import { exclusiveDiskUsage } from '../disk-usage.ts';
 import type { PoolRef } from '../driver.ts';
@@ -10,7 +16,13 @@ import { nameReplacementDisk, volumeOrImageOfDisk } from '../mounted/disk-names.
 import { decodeName } from './entry-names.ts';
 import { createRoot, listEntries, measureExport, mountExport, unmountExport } from './nfs-export.ts';
 import { explainLocked, NfsMappings } from './nfs-mappings.ts';
-import { createNfsTools, hasExitCode, wholeDiskTimeoutMs, type NfsPaths, type NfsTools } from './nfs-tools.ts';
+import {
+  createNfsTools,
+  hasExitCode,
+  wholeDiskTimeoutMs,
+  type NfsPaths,
+  type NfsTools,
+} from './nfs-tools.ts';
 
 interface NfsWork extends NfsTools {
   readonly mappings: NfsMappings;

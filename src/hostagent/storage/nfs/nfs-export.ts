@@ -42,7 +42,10 @@ export async function listEntries(tools: NfsTools): Promise<readonly string[] | 
 }
 
 export async function measureExport({ access, root }: NfsTools): Promise<PoolUsage> {
-  const answer = await access(['run', 'stat', '--file-system', '--format=%S %b %a', '--', root], probeTimeoutMs);
+  const answer = await access(
+    ['run', 'stat', '--file-system', '--format=%S %b %a', '--', root],
+    probeTimeoutMs,
+  );
   const [blockBytes = 0, blocks = 0, available = 0] = answer.split(' ').map(Number);
   const health = { faults: await listHostFaults() };
   return { totalBytes: blocks * blockBytes, usedBytes: (blocks - available) * blockBytes, health };

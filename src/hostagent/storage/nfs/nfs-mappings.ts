@@ -87,7 +87,12 @@ export class NfsMappings {
     const marker = `${live.place}.copying`;
     await rm(marker, { force: true });
     // The command only waits. The process that serves the disk copies it, and touches the marker as it goes.
-    using stall = createDeadline(systemClock, wholeDiskTimeoutMs, 'waiting for the copy to progress', tools.signal);
+    using stall = createDeadline(
+      systemClock,
+      wholeDiskTimeoutMs,
+      'waiting for the copy to progress',
+      tools.signal,
+    );
     let touchedMs: number | undefined;
     const check = (): void => {
       const { mtimeMs } = statSync(marker, { throwIfNoEntry: false }) ?? {};

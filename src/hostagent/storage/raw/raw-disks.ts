@@ -16,7 +16,11 @@ function devicesOf({ fileSystems, pool }: PoolCallContext): RawDevices {
   throw new HostError('NotSupported', `using a raw disk: pool ${pool.name} has no block devices`);
 }
 
-export async function canHoldRawDisks({ fileSystems: { raw }, pool, signal }: PoolCallContext): Promise<boolean> {
+export async function canHoldRawDisks({
+  fileSystems: { raw },
+  pool,
+  signal,
+}: PoolCallContext): Promise<boolean> {
   return raw !== undefined && ((await raw.canHoldRawDisks?.(pool, signal)) ?? true);
 }
 
@@ -31,7 +35,12 @@ export async function addRawDisk(work: PoolCallContext, draft: Disk, diskBytes: 
 }
 
 /** Maps the raw disk that is paired with the mounted file system `name`, and returns its device. */
-export async function mapRawDisk(work: PoolCallContext, name: string, raw: Disk, how = gently): Promise<string> {
+export async function mapRawDisk(
+  work: PoolCallContext,
+  name: string,
+  raw: Disk,
+  how = gently,
+): Promise<string> {
   const device = await devicesOf(work).map(work.pool, raw, how, work.signal);
   await exposeRawDevice(directoryOf(work, name), device);
   return device;

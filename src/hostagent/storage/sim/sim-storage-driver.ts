@@ -7,7 +7,11 @@ import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { packTexts, parseTar } from '../../../base/tar/plain-files.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { CrossClusterSnapshotSource, ReceiveVolumeRequest, VolumeSource } from '../../transfer/volume-transfer.ts';
+import type {
+  CrossClusterSnapshotSource,
+  ReceiveVolumeRequest,
+  VolumeSource,
+} from '../../transfer/volume-transfer.ts';
 import { classifyPoolEntries, nameSnapshot } from '../content/tree-entries.ts';
 import {
   type PoolObservation,

@@ -70,7 +70,9 @@ export function isSnapshot({ path }: Dataset): boolean {
 
 /** Whether another member may have this snapshot too. A sent one moves to its clone when its volume is deleted. */
 export function isTransferred({ disk = '', path }: Dataset): boolean {
-  return path.includes(snapshotKinds.received) || (isSentBaseCopy(disk) && path.includes(snapshotKinds.origin));
+  return (
+    path.includes(snapshotKinds.received) || (isSentBaseCopy(disk) && path.includes(snapshotKinds.origin))
+  );
 }
 
 export function fileSystemOf(path: string): string {

@@ -7,7 +7,10 @@ export type DatasetChange = readonly [
 ];
 
 /** Returns what a listing shows after that command has succeeded. New datasets get an empty GUID. */
-export function predictListingAfterChange(datasets: readonly Dataset[], args: DatasetChange): readonly Dataset[] {
+export function predictListingAfterChange(
+  datasets: readonly Dataset[],
+  args: DatasetChange,
+): readonly Dataset[] {
   const [verb] = args;
   const path = args.at(-1) ?? '';
   const valueOf = (property: string): string | undefined =>

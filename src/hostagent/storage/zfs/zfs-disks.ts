@@ -21,7 +21,14 @@ import {
 } from './datasets.ts';
 import { planDatasetCleanup } from './plan-dataset-cleanup.ts';
 import { predictListingAfterChange, type DatasetChange } from './predict-listing-after-change.ts';
-import { runZfsChange, matchesStderr, runScript, rootDatasetOf, zpoolOf, type ZfsCallContext } from './zfs-tools.ts';
+import {
+  runZfsChange,
+  matchesStderr,
+  runScript,
+  rootDatasetOf,
+  zpoolOf,
+  type ZfsCallContext,
+} from './zfs-tools.ts';
 
 export interface ZfsDiskContext extends ZfsCallContext {
   readonly clock: Clock;
@@ -54,7 +61,10 @@ function changeDataset(work: ZfsDiskContext, ...args: DatasetChange): Promise<vo
   );
 }
 
-export async function listDisks(work: ZfsDiskContext, freshness: ListingFreshness = 'current'): Promise<DiskListing> {
+export async function listDisks(
+  work: ZfsDiskContext,
+  freshness: ListingFreshness = 'current',
+): Promise<DiskListing> {
   const { datasets, ...marked } = await readDatasets(work, freshness);
   const disks = datasets
     .filter((one) => !isSnapshot(one))
@@ -64,7 +74,11 @@ export async function listDisks(work: ZfsDiskContext, freshness: ListingFreshnes
   return { ...marked, disks, hasLeftovers: planDatasetCleanup(datasets, work.clock.now()).length > 0 };
 }
 
-export async function createDisk(work: ZfsDiskContext, name: string, how: readonly string[] = []): Promise<Disk> {
+export async function createDisk(
+  work: ZfsDiskContext,
+  name: string,
+  how: readonly string[] = [],
+): Promise<Disk> {
   const id = `${rootDatasetOf(work.pool)}/${createRandomId()}`;
   await changeDataset(work, 'create', ...how, ...listProperties(name), id);
   return { name, id };
@@ -153,7 +167,9 @@ export function destroyUnusedDatasets(work: ZfsDiskContext, removed?: Disk): Pro
         removed === undefined
           ? listing.datasets
           : predictListingAfterChange(listing.datasets, naming(removed, pendingRemovalName));
-      const next = planDatasetCleanup(datasets, work.clock.now()).find((args) => !refused.has(args.join(' ')));
+      const next = planDatasetCleanup(datasets, work.clock.now()).find(
+        (args) => !refused.has(args.join(' ')),
+      );
       if (listing.mark !== work.pool.uid || next === undefined) return listing;
       await changeDataset(work, ...next).catch((error: unknown) => {
         if (!isHostError(error, 'CommandFailed', 'NoSpace')) throw error;
@@ -171,7 +187,11 @@ export async function requireUnused(work: ZfsCallContext, { id, name }: Disk): P
 }
 
 /** Limits the dataset's own data. Snapshots do not count. */
-export async function limitDisk(work: ZfsDiskContext, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
+export async function limitDisk(
+  work: ZfsDiskContext,
+  { id }: Disk,
+  sizeBytes: number | undefined,
+): Promise<void> {
   const { datasets } = await readDatasets(work, 'recent');
   if (sizeBytes === undefined && !datasets.some(({ path, hasQuota }) => path === id && hasQuota === true))
     return;

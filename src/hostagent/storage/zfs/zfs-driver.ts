@@ -26,7 +26,14 @@ import {
 } from './zfs-disks.ts';
 import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
 import { buildZfsSendCommand, receiveStream } from './zfs-streams.ts';
-import { runZfsChange, changeTimeoutMs, type ZfsCallContext, runZfsQuery, runScript, zpoolOf } from './zfs-tools.ts';
+import {
+  runZfsChange,
+  changeTimeoutMs,
+  type ZfsCallContext,
+  runZfsQuery,
+  runScript,
+  zpoolOf,
+} from './zfs-tools.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 type BeginWork = (pool: PoolRef, signal: AbortSignal) => ZfsDiskContext;
@@ -103,7 +110,8 @@ function createZvols(deps: ZfsDriverDeps, on: BeginWork): BlockDevices & Pick<Fi
   return {
     ...createCommon(deps, on, 'zfs-volume'),
     create: (pool, name, sizeBytes, signal) => createZvol(on(pool, signal), name, sizeBytes),
-    resize: (pool, { id }, sizeBytes, signal) => runZfsChange(on(pool, signal), 'set', `volsize=${sizeBytes}`, id),
+    resize: (pool, { id }, sizeBytes, signal) =>
+      runZfsChange(on(pool, signal), 'set', `volsize=${sizeBytes}`, id),
     map: (pool, disk, _how, signal) => requireDevice(on(pool, signal), disk),
     unmap: (pool, disk, signal) => requireZvolUnused(on(pool, signal), disk),
   };
@@ -136,7 +144,8 @@ function createCommon(
       return work.listings.change(pool, async () => {
         if (step.action === 'createPool') await createPool(work, step.sizeBytes);
         if (step.action === 'openPool') await openPool(work);
-        if (step.action === 'removeLeftovers' || step.action === 'deletePool') await destroyUnusedDatasets(work);
+        if (step.action === 'removeLeftovers' || step.action === 'deletePool')
+          await destroyUnusedDatasets(work);
         if (step.action === 'deletePool') await deletePool(work);
       });
     },

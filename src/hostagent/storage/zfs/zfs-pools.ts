@@ -1,7 +1,13 @@
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { PoolHealth, PoolRef, PoolUsage } from '../driver.ts';
-import { chooseFileSize, growFile, classifyPoolSource, diskInUseError, requireBlank } from '../backing-store.ts';
+import {
+  chooseFileSize,
+  growFile,
+  classifyPoolSource,
+  diskInUseError,
+  requireBlank,
+} from '../backing-store.ts';
 import { listDatasets, poolMarkerProperty } from './datasets.ts';
 import {
   runZfsQuery,
@@ -51,7 +57,8 @@ export async function createPool(work: ZfsCallContext, sizeBytes: number | undef
       `creating pool ${pool.name}: this member has ${versions.trim().replace('\n', ' and ')}; ${requiredPackagesMessage}`,
     );
   await openPool(work);
-  if (!(await isThere(work))) await (usesExistingDataset(pool) ? createBelow(work) : createZpool(work, sizeBytes));
+  if (!(await isThere(work)))
+    await (usesExistingDataset(pool) ? createBelow(work) : createZpool(work, sizeBytes));
   if (isInFile(pool)) await files.run('rm', ['-f', '--', claimOf(pool)], signal);
 }
 
@@ -110,7 +117,12 @@ export async function openPool(work: ZfsCallContext): Promise<void> {
   });
   const id = findImportable(offered, commentOf(pool));
   if (id !== undefined)
-    await runZfsQuery(work, 'zpool', [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)], changeTimeoutMs);
+    await runZfsQuery(
+      work,
+      'zpool',
+      [...search, '-N', '-o', 'cachefile=none', id, zpoolOf(pool)],
+      changeTimeoutMs,
+    );
 }
 
 export async function growPool(work: ZfsCallContext, sizeBytes: number): Promise<void> {
@@ -127,7 +139,9 @@ export async function deletePool(work: ZfsCallContext): Promise<void> {
     const paths = datasets.slice(0, 5).map(({ path }) => path);
     if (paths.length > 0)
       throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${paths.join(', ')}`);
-    await (usesExistingDataset(pool) ? runZfsChange(work, 'destroy', '-r', rootDatasetOf(pool)) : destroyZpool(work));
+    await (usesExistingDataset(pool)
+      ? runZfsChange(work, 'destroy', '-r', rootDatasetOf(pool))
+      : destroyZpool(work));
   }
   if (isInFile(pool)) await runScript(work, removeFileScript, pool.source, claimOf(pool));
 }

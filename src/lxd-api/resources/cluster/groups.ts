@@ -81,7 +81,9 @@ async function getRemovable(call: Call, verb: string): Promise<ClusterGroup> {
 
 /** Throws if an instance targets the group: the API's deletion would wait for it, and cannot be undone. */
 async function requireUntargeted(call: Call, { metadata: { name } }: ClusterGroup): Promise<void> {
-  const user = (await listVisibleObjects(call, instances)).find(({ spec }) => spec.placement?.clusterGroup === name);
+  const user = (await listVisibleObjects(call, instances)).find(
+    ({ spec }) => spec.placement?.clusterGroup === name,
+  );
   if (user !== undefined)
     throw new LxdError(400, `Cluster group "${name}" is the target of instance ${keyOf(user)}`);
 }

@@ -152,8 +152,16 @@ async function removeAlias(call: Call, entry: CatalogEntry, image: Image): Promi
   else await updateLxdImageMetadata(call, image, { alias: '', aliasDescription: undefined });
 }
 
-export function updateLxdImageMetadata(call: Call, image: Image, notes: LxdImageMetadata, spec: object = {}): Promise<Image> {
+export function updateLxdImageMetadata(
+  call: Call,
+  image: Image,
+  notes: LxdImageMetadata,
+  spec: object = {},
+): Promise<Image> {
   return changeObject(call, images, image, (stored) =>
-    patchSpec(stored, { metadata: { annotations: toLxdMetadataAnnotations({ ...readLxdImageMetadata(stored), ...notes }) }, spec }),
+    patchSpec(stored, {
+      metadata: { annotations: toLxdMetadataAnnotations({ ...readLxdImageMetadata(stored), ...notes }) },
+      spec,
+    }),
   );
 }

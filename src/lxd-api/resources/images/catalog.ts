@@ -33,7 +33,9 @@ export interface CatalogEntry {
 
 /** Any user who may write the Image can write the annotation, so values that are not strings are ignored. */
 export function readLxdImageMetadata({ metadata }: Image): LxdImageMetadata {
-  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[lxdImageMetadataAnnotation] ?? '{}'));
+  const { properties, ...rest } = asObject(
+    parseJson(metadata.annotations?.[lxdImageMetadataAnnotation] ?? '{}'),
+  );
   const onlyText = (map: object): LxdConfigMap =>
     Object.fromEntries(Object.entries(map).filter(([, value]) => typeof value === 'string'));
   return { ...onlyText(rest), properties: isJsonObject(properties) ? onlyText(properties) : undefined };
@@ -83,7 +85,11 @@ export function originalImageProperties({ spec: { description }, status }: Image
 }
 
 function viewWritable({ primary }: CatalogEntry) {
-  const { properties = originalImageProperties(primary), expiresAt, public: mark } = readLxdImageMetadata(primary);
+  const {
+    properties = originalImageProperties(primary),
+    expiresAt,
+    public: mark,
+  } = readLxdImageMetadata(primary);
   return {
     auto_update: primary.spec.autoUpdate ?? false,
     properties,

@@ -62,7 +62,8 @@ export const volumeRoutes: RouteGroup = {
     {
       method: 'GET',
       path: volumePath,
-      handle: async (call) => replyWithEtag(viewVolume(await getVolume(call), await listUsedByEntries(call, listObjects))),
+      handle: async (call) =>
+        replyWithEtag(viewVolume(await getVolume(call), await listUsedByEntries(call, listObjects))),
     },
     ...buildPutAndPatchRoutes(volumePath, updateVolume, ['restore']),
     {

@@ -23,7 +23,7 @@ function check(
   );
 }
 
-describe('api/image/requirementsUnmetRequirement', () => {
+describe('api/image/requirements', () => {
   const cases: readonly (readonly [string, Case, RegExp?])[] = [
     ['nesting=true', {}, /^image "os" requires nesting .*set security.nesting=true$/],
     ['nesting=Yes', { imageDigest: 'old', rebuild: 'now' }, /requires nesting/],

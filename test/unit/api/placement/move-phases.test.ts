@@ -35,7 +35,7 @@ describe('api/placement/move-phases', () => {
     ]);
   });
 
-  it('allows nothing from a phase that it does not know', () => {
+  it('allows no transition from an unknown phase', () => {
     for (const from of ['Later', 'constructor', 7]) assert(!mayEnterPhase('controller', from, 'Copying'));
   });
 

@@ -82,14 +82,14 @@ describe('api/policy/compile-policy', () => {
     assert.match(problems.join(), /more than 1000 pairs/);
   });
 
-  describe('with a tenant that wants too much', () => {
+  describe('with a tenant whose ACLs exceed the limits', () => {
     const modest = buildAcl('shop/a', { instanceSelector: {}, ingress: { defaultAction: 'Allow' } });
     const listClosed = ({ groups }: CompiledPolicy) =>
       groups.flatMap(({ nics, ingress }) => (ingress.at(-1)?.[0]?.origin === 'too many rules' ? nics : []));
     const times = <T>(length: number, build: (index: number) => T) =>
       Array.from({ length }, (_, index) => build(index));
 
-    it('stops working out its addresses', () => {
+    it("stops expanding the tenant's address sets, and blocks only its NICs", () => {
       const from = (rule: number) =>
         times(20, (peer) => ({
           ipBlock: { cidr: '::/0', except: times(20, (hole) => `${hole + 1}00::${rule}:${peer}/128`) },
@@ -150,7 +150,7 @@ describe('api/policy/compile-policy', () => {
     [['fe80::1%x', '10.0.0.0/33', '1.2.3', '1.2.3.4 }', ''], [], []],
   ];
   for (const [texts, except, want] of subnets) {
-    it(`spells ${texts.join(' ')} without ${except.join(' ') || 'nothing'} again`, () => {
+    it(`merges the subnets ${texts.join(' ')}, excluding ${except.join(' ') || 'nothing'}`, () => {
       assert.deepEqual(mergeSubnets(texts, except), want);
     });
   }

@@ -26,7 +26,7 @@ describe('admission of references to a witness', () => {
     );
   });
 
-  it('lists only fields that exist', () => {
+  it('lists only existing schema fields as member references', () => {
     assert.deepEqual(
       refused.filter((field) => !all.includes(field)),
       [],

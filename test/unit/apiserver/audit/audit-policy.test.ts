@@ -29,7 +29,7 @@ describe('apiserver/audit/audit-policy', () => {
     });
   }
 
-  it('leaves members out by default', () => {
+  it('does not audit the requests of members by default', () => {
     assert.equal(levelOf(defaultAuditPolicy, 'POST /api/v1/configmaps', 'system:members'), 'None');
   });
 

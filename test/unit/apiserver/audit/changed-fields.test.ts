@@ -8,13 +8,13 @@ describe('apiserver/audit/changed-fields', () => {
     status: { state },
   });
 
-  it('omits what merely follows a change of the spec', () => {
+  it('omits fields that change only as a side effect of a spec change', () => {
     assert.deepEqual(listWrittenFields(build('1', 'a', 'x'), build('2', 'b', 'y'), undefined), [
       'spec.memory',
     ]);
   });
 
-  it('names it where nothing else has changed', () => {
+  it('lists status fields and the last-applied annotation if nothing else has changed', () => {
     assert.deepEqual(listWrittenFields(build('1', 'a', 'x'), build('1', 'a', 'y'), 'status'), [
       'status.state',
     ]);

@@ -13,7 +13,7 @@ function connectionWith({ certPem }: Pick<IssuedCertificate, 'certPem'>): PeerCe
   return { getPeerCertificate: () => new X509Certificate(certPem) };
 }
 
-describe('apiserver/authn/client-certificate: two authorities', () => {
+describe('apiserver/authn/client-certificate: two CAs', () => {
   const clock = new FakeClock();
   let former: TestPki;
   let next: TestPki;
@@ -52,7 +52,7 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
     assert.equal(whoIs(youngSocket).name, 'bob');
   });
 
-  it('knows a member by its key, whoever has signed its certificate, and as no more than a member', async () => {
+  it("identifies a member by its key regardless of the certificate's issuer, and only as a member", async () => {
     const n1 = await next.issueMember('n1');
     const isMemberKey = (name: string, sha256: string) => name === 'n1' && sha256 === n1.publicKeySha256;
     const whoIs = authenticate({ isMemberKey });

@@ -24,7 +24,7 @@ describe('apiserver/authz/authorizer', () => {
     assert.deepEqual([decide(['system:masters']), decide(['system:authenticated'])], [true, false]);
   });
 
-  it('lets everybody see the health and only known users the kinds', () => {
+  it('allows health checks to all clients, and API discovery only to authenticated users', () => {
     const authorizer = createAuthorizer(createPolicyCache(createInMemoryStore()));
     const decide = (groups: readonly string[], path: string) =>
       authorizer.decide({ name: 'x', groups }, { verb: 'get', path }).isAllowed;
@@ -39,7 +39,7 @@ describe('apiserver/authz/authorizer', () => {
     );
   });
 
-  it('follows roles and bindings as they come and go', async () => {
+  it('tracks roles and bindings as they are created and deleted', async () => {
     const store = createInMemoryStore();
     const authorizer = createAuthorizer(createPolicyCache(store));
     const seen = [authorizer.decide(bob, getIn('a')).isAllowed];

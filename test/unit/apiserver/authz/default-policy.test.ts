@@ -27,7 +27,10 @@ describe('apiserver/authz/default-policy', () => {
         await store.commit({ conditions: [], operations: [operation] });
       }
       const after = policies.rulesOf(role, undefined) ?? [];
-      assert.deepEqual([findUncoveredPermissions(before, after), findUncoveredPermissions(after, before)], [[], []]);
+      assert.deepEqual(
+        [findUncoveredPermissions(before, after), findUncoveredPermissions(after, before)],
+        [[], []],
+      );
     });
   }
 });

@@ -60,7 +60,7 @@ const kinds: Readonly<Record<string, Least>> = {
   trashitems: ['viewer', 'nobody', 'viewer', 'operator'],
 };
 
-describe('apiserver/authz: the ready-made roles', () => {
+describe('apiserver/authz: the predefined roles', () => {
   const definitions = readDefinitions().map(({ kind }) => kind);
   let authorizer: Authorizer;
 
@@ -158,7 +158,7 @@ describe('apiserver/authz: the ready-made roles', () => {
     it(`${verb} ${resource}`, () => assert.deepEqual(findLeast([verb], 'muster.dev', resource), want));
   }
 
-  it('let the manager of a namespace give every role of an instance', () => {
+  it('let the manager of a namespace grant every instance role', () => {
     const rules = ['viewer', 'user', 'operator', 'manager']
       .flatMap((word) => buildInstanceRules(word, 'web'))
       .map((rule) => ({ apiGroups: [], resources: [], resourceNames: [], nonResourceURLs: [], ...rule }));

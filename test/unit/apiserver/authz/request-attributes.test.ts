@@ -12,7 +12,7 @@ describe('apiserver/authz/request-attributes', () => {
     { selector: 'metadata.name=a\\,b', want: 'a,b' },
   ];
   for (const { selector, want } of selectors) {
-    it(`finds the name that ${selector} pins`, () => {
+    it(`extracts the object name from the field selector ${selector}`, () => {
       assert.equal(nameFromFieldSelector(new URLSearchParams({ fieldSelector: selector })), want);
     });
   }

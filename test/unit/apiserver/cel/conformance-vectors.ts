@@ -106,7 +106,9 @@ export function readValue(json: JsonValue): CelValue {
       return ((content as { values?: readonly JsonValue[] }).values ?? []).map(readValue);
     case 'mapValue': {
       const { entries = [] } = content as { entries?: readonly { key: JsonValue; value: JsonValue }[] };
-      return new CelConstructedMap(entries.map(({ key, value }) => [readValue(key), readValue(value)] as const));
+      return new CelConstructedMap(
+        entries.map(({ key, value }) => [readValue(key), readValue(value)] as const),
+      );
     }
     case 'objectValue': {
       const { value } = content as { '@type': string; value: string };

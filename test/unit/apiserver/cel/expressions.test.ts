@@ -55,7 +55,7 @@ const { expression } = fc.letrec<{ expression: string }>((tie) => ({
 describe('apiserver/cel: any expression', function () {
   this.timeout(20_000);
 
-  it('compiles or says why not, and then ends in a value, an error or an empty budget', () => {
+  it('fails to compile with a reason, or evaluates to a value, an error or an exhausted cost budget', () => {
     let compiledCount = 0;
     fc.assert(
       fc.property(fc.oneof(expression, fc.string(), fc.string({ unit: 'binary' })), (source) => {
@@ -91,7 +91,7 @@ describe('apiserver/cel: any expression', function () {
     );
   });
 
-  it('refuses what is nested too deeply, in time', () => {
+  it('refuses an expression that is nested too deeply, in bounded time', () => {
     for (const source of [
       '('.repeat(10_000),
       '!'.repeat(10_000),

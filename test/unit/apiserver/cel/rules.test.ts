@@ -193,7 +193,7 @@ describe('apiserver/cel/rules', () => {
     assert.match(validate("self.metadata.namespace == 'b'").join(), /undefined field 'namespace'/u);
   });
 
-  it('looks into lists and maps, and names the place', () => {
+  it('evaluates rules inside lists and maps, and reports the field path', () => {
     const positive = { ...integer, ...rule('self > 0', { message: 'positive' }) };
     const properties = {
       list: { type: 'array', items: positive },
@@ -211,7 +211,7 @@ describe('apiserver/cel/rules', () => {
     ]);
   });
 
-  describe('with the value before', () => {
+  describe('CEL transition rules (oldSelf)', () => {
     const fixed = rule('self.image == oldSelf.image', { message: 'image is fixed', fieldPath: '.image' });
 
     it('evaluates transition rules only on updates', () => {
@@ -223,7 +223,7 @@ describe('apiserver/cel/rules', () => {
       ]);
     });
 
-    it('finds the item of a list by its keys, and the entry of a map by its key', () => {
+    it('matches a list item to its old value by its keys, and a map entry by its key', () => {
       const size = { ...integer, ...rule('self >= oldSelf', { message: 'only grows' }) };
       const properties: Properties = {
         disks: {
@@ -265,7 +265,7 @@ describe('apiserver/cel/rules', () => {
       assert.equal(check({ image: text }, creation, { image: 'b' }).length, 1);
     });
 
-    it('lets through what was wrong before and is unchanged', () => {
+    it('accepts an invalid value that the update leaves unchanged', () => {
       const properties = {
         inner: { type: 'object', properties: limits, ...rule('self.min > 0') },
         note: text,

@@ -59,7 +59,7 @@ describe('apiserver/flow/flow-control', () => {
     assert.deepEqual(flow.usage().at(-1), { level: 'users', inFlight: 300, streams: 0, rejected: 2 });
   });
 
-  it('bounds the watches of each user, and counts them apart', () => {
+  it('limits the watches of each user, and counts them separately from other requests', () => {
     const flow = createFlowControl();
     const open = (name: string) => flow.enter(user(name), configMaps, true);
     for (let count = 0; count < flowLimits.users.streamsPerUser; count += 1) open('a');

@@ -14,7 +14,7 @@ describe('apiserver/http/request-timeout', () => {
     { text: '1h', want: 60_000 },
   ];
   for (const { text, want } of cases) {
-    it(`takes ${text ?? 'nothing'} as ${want} ms`, () => {
+    it(`parses ${text ?? 'nothing'} as ${want} ms`, () => {
       const query = new URLSearchParams(text === undefined ? {} : { timeout: text });
       assert.equal(readTimeoutMs(query), want);
       checkTimeout(query);

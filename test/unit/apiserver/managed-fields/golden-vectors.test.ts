@@ -121,7 +121,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     assert.deepEqual(made.object['metadata'], { name: 'a1', labels: {} });
   });
 
-  it('fills a default in again when its applier lets go', () => {
+  it('restores the default of a field when its applier stops applying it', () => {
     const made = bench();
     made.apply('m1', { spec: { tier: 'gold' } });
     made.apply('m2', { spec: { replicas: 1 } });
@@ -131,7 +131,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     assert.deepEqual([specOf(made)['replicas'], made.fieldsOf('m2')], [1, { 'f:spec': {} }]);
   });
 
-  it('keeps what the creator owns when an applier that shared it lets go', () => {
+  it('keeps a field that the creator owns when a co-owning applier stops applying it', () => {
     const made = bench();
     made.update('c', () => ({ spec: { replicas: 3 } }));
     made.apply('m1', { spec: { replicas: 3 } });
@@ -174,7 +174,7 @@ describe('apiserver/managed-fields golden vectors', () => {
     assert.deepEqual([specOf(made)['note'], made.fieldsOf('m1')], [null, { 'f:spec': { 'f:note': {} } }]);
   });
 
-  it('owns the keys that a writer chose, and takes them away whole', () => {
+  it('gives an applier ownership of its map keys, and removes the entire entry when it omits the key', () => {
     const made = bench();
     made.apply('m1', { spec: { tier: 'x', devices: { eth0: { mtu: '1500' } } } });
     assert.deepEqual(made.fieldsOf('m1'), {

@@ -62,7 +62,7 @@ describe('apiserver/managed-fields managers', () => {
     });
   }
 
-  it('writes an untouched entry back as it was, and all of them appliers first, then by age', () => {
+  it('writes an untouched entry back unchanged, and sorts entries with appliers first, then by age', () => {
     const update = { ...entry, manager: 'u', operation: 'Update', time: minute(0), subresource: 'status' };
     const later = { ...entry, manager: 'b', time: minute(2) };
     const encoded = encodeManagers(decodeStoredManagers([later, update, entry]));

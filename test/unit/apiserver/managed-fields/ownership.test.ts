@@ -113,7 +113,7 @@ describe('apiserver/managed-fields ownership', function () {
     fc.assert(property, runs);
   });
 
-  it('changes nothing when the same is applied again', () => {
+  it('changes nothing when the same configuration is applied again', () => {
     const property = fc.property(history('m1', 'm2', 'u1'), ({ schema, history: made }) => {
       const bench = createApplyBench(schema);
       for (const step of made) {
@@ -167,7 +167,7 @@ describe('apiserver/managed-fields ownership', function () {
     fc.assert(property, runs);
   });
 
-  it('leaves nothing of an applier that gives up everything it alone had', () => {
+  it('leaves no trace of an applier that releases all fields that only it owned', () => {
     const property = fc.property(history('m1'), ({ schema, history: made }) => {
       fc.pre(!hasEmptyList(made));
       const bench = createApplyBench(schema);

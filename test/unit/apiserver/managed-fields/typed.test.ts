@@ -130,7 +130,7 @@ describe('apiserver/managed-fields/typed comparison', () => {
   }
 });
 
-describe('apiserver/managed-fields/typed claims', () => {
+describe('apiserver/managed-fields/typed: the fields that a manager owns', () => {
   it('completes the metadata of embedded resources', () => {
     const schema: OpenApiSchema = {
       type: 'object',
@@ -170,7 +170,7 @@ describe('apiserver/managed-fields/typed check', () => {
     { value: { blob: 'a' }, want: ['.blob: expected map, got "a"'] },
   ];
   for (const { value, want } of cases) {
-    it(`says of ${JSON.stringify(value)}: ${want[0] ?? 'nothing'}`, () => {
+    it(`reports for ${JSON.stringify(value)}: ${want[0] ?? 'nothing'}`, () => {
       assert.deepEqual(checkConfiguration(value, typeOf(schema)), want);
     });
   }

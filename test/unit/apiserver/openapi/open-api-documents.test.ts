@@ -50,7 +50,7 @@ function referencesIn(value: unknown): string[] {
 describe('apiserver/openapi/open-api-documents', () => {
   const documents = createOpenApiDocuments([...builtInKinds, foo]);
 
-  it('lists one document a group version, each with its hash', () => {
+  it('lists one document per group version, each with its hash', () => {
     const paths = documents.index()['paths'] as Record<string, { serverRelativeURL: string }>;
     assert.deepEqual(Object.keys(paths).toSorted(), [
       'api/v1',
@@ -129,7 +129,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     ]);
   });
 
-  it('leaves out of v2 what v2 cannot say', () => {
+  it('omits from OpenAPI v2 what v2 cannot express', () => {
     const document = JSON.parse(documents.v2().body.toString()) as Json;
     const spec = dig(document, 'definitions', 'io.x.v1.Foo', 'properties', 'spec');
     assert.deepEqual(spec, {
@@ -146,7 +146,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     });
   });
 
-  it('points only to schemas that are there', () => {
+  it('references only schemas that exist', () => {
     const all = [
       { document: JSON.parse(documents.v2().body.toString()) as Json, at: ['definitions'] },
       ...['api/v1', 'apis/x.io/v1', 'apis/rbac.authorization.k8s.io/v1'].map((path) => ({
@@ -167,7 +167,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     }
   });
 
-  it('gives every operation a name of its own', () => {
+  it('gives every operation a unique ID', () => {
     const document = JSON.parse(documents.v2().body.toString()) as Json;
     const ids = Object.values(dig(document, 'paths') as Record<string, Record<string, Json>>).flatMap(
       (methods) =>

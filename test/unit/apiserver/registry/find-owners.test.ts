@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { findManagedFieldsRange } from '../../../../src/apiserver/registry/find-managed-fields-range.ts';
 
 describe('apiserver/registry/find-managed-fields-range', () => {
-  it('cuts out managedFields of the metadata, wherever they stand and whatever stands around them', () => {
+  it('extracts managedFields from the metadata, regardless of their position and the surrounding JSON', () => {
     const lure = fc.constantFrom('"managedFields":[', '\\', '],"', '}', 'ü');
     const value = fc.oneof(fc.jsonValue(), lure, fc.record({ managedFields: fc.array(lure) }));
     const members = fc

@@ -66,7 +66,7 @@ describe('apiserver/registry/prepare-object', () => {
     );
   });
 
-  it('fills in what only the server knows, and drops what a client claims about it', () => {
+  it("sets the server-managed fields, and ignores a client's values for them", () => {
     const input = {
       ...stored,
       metadata: {
@@ -154,7 +154,7 @@ describe('apiserver/registry/prepare-object', () => {
     assert.deepEqual([apiVersion, kind], ['x.io/v1', 'Foo']);
   });
 
-  it('generates names that fit', () => {
+  it('generates names within the length limit', () => {
     assert.match(generateName('web-'), /^web-[bcdfghjklmnpqrstvwxz2456789]{5}$/);
     assert.equal(generateName('x'.repeat(80)).length, 63);
   });

@@ -21,7 +21,7 @@ describe('apiserver/schema/decode-json', () => {
     assert.deepEqual(decodeJson(text).value, { a: [1, -25, true, null], 'bA\n\u{1f600}': '/"' });
   });
 
-  it('notes repeated keys and lets the last one count', () => {
+  it('reports duplicate keys, and uses the last value', () => {
     const { value, duplicateFields } = decodeJson('{"a":1,"b":[{"c":1,"c":2}],"a":3}');
     assert.deepEqual([value, duplicateFields], [{ a: 3, b: [{ c: 2 }] }, ['b[0].c', 'a']]);
   });
@@ -33,7 +33,7 @@ describe('apiserver/schema/decode-json', () => {
     assert(duplicateFields.every((path) => path.length < 1_100));
   });
 
-  it('keeps integers of 64 bits, there and back', () => {
+  it('preserves 64-bit integers through decoding and encoding', () => {
     const text = '{"a":9007199254740993,"b":-9223372036854775808,"c":9223372036854775807,"d":[1]}';
     assert.equal(encodeJson(decodeJson(text).value), text);
     assert.equal(encodeJson(decodeStoredJson(text)), text);

@@ -24,7 +24,7 @@ describe('apiserver/schema/decode-yaml', () => {
     it(`reads ${JSON.stringify(text)}`, () => assert.deepEqual(decodeYaml(text), want));
   }
 
-  it('copies aliases, so that nobody edits two places at once', () => {
+  it('expands aliases into copies, so that changing one value does not change another', () => {
     const value = decodeYaml('a: &x {n: 1}\nb: *x') as { a: object; b: object };
     assert.notEqual(value.a, value.b);
   });

@@ -64,7 +64,7 @@ function problems(object: Record<string, unknown>, stored?: Record<string, unkno
 }
 
 describe('apiserver/schema/kind-schema', () => {
-  it('removes what no schema describes and says where it was', () => {
+  it('prunes unknown fields, and reports their paths', () => {
     const { object, unknownFields } = schema.prune({
       ...foo({
         zz: 1,
@@ -92,7 +92,7 @@ describe('apiserver/schema/kind-schema', () => {
     assert.deepEqual(schema.prune(foo({ toString: 1 })).unknownFields, ['spec.toString']);
   });
 
-  it('answers the same object when there is nothing to remove or to fill in', () => {
+  it('returns the same object when there is nothing to prune or default', () => {
     const object = foo({ replicas: 3, note: null, ports: [{ name: 'p', protocol: 'udp' }] });
     assert.equal(schema.prune(object).object, object);
     assert.equal(schema.applyDefaults(object), object);
@@ -225,7 +225,7 @@ describe('apiserver/schema/kind-schema', () => {
     );
   });
 
-  it('lets old faults through that an update does not touch', () => {
+  it('accepts existing invalid values that an update does not change', () => {
     const stored = foo({ replicas: 500, tier: 'iron', tags: ['a', 'a'] });
     assert.deepEqual(
       problems(foo({ replicas: 500, tier: 'iron', tags: ['a', 'a'], note: 'new' }), stored),
@@ -243,7 +243,7 @@ describe('apiserver/schema/kind-schema', () => {
     );
   });
 
-  it('answers a hundred thousand wrong items with one problem', () => {
+  it('reports a single error for a hundred thousand invalid items', () => {
     const found = problems(foo({ tags: Array.from({ length: 100_000 }, (_, index) => index) }));
     assert.equal(found.length, 1);
   }).timeout(20_000);

@@ -98,7 +98,7 @@ describe('apiserver/schema/object-meta', () => {
     });
   }
 
-  it('holds names to the rule of their kind', () => {
+  it('validates names by the naming rule of their kind', () => {
     const isGood = (nameRule: 'label' | 'path-segment', name: string): boolean =>
       validateObjectMeta({ name }, { nameRule, namespaced: false }).length === 0;
     assert.deepEqual(
@@ -112,7 +112,7 @@ describe('apiserver/schema/object-meta', () => {
     );
   });
 
-  it('lets no finalizer in once an object is being deleted, and no identity change', () => {
+  it("refuses a new finalizer on a terminating object, and changes to an object's identity", () => {
     const stored = { name: 'a', uid: '1', finalizers: ['x/y'], deletionTimestamp: '2024-01-01T00:00:00Z' };
     const found = validateObjectMetaUpdate({ ...stored, uid: '2', finalizers: ['x/y', 'x/z'] }, stored);
     assert.deepEqual(

@@ -61,11 +61,11 @@ describe('apiserver/schema/value-validator', () => {
     fc.assert(property, { seed: 49, numRuns: 200 });
   });
 
-  it('reads an empty enum as none', () => {
+  it('treats an empty enum as no constraint', () => {
     assert.deepEqual(createValueValidator({ type: 'string', enum: [] })('any'), []);
   });
 
-  it('compiles only the parts that a value has, and a part that two schemas share once', () => {
+  it('compiles only the subschemas that a value uses, and a shared subschema only once', () => {
     const compiled = mock.method(Ajv.prototype, 'compile');
     const shared: OpenApiSchema = { type: 'integer', minimum: 7_001 };
     const first = createValueValidator({ properties: { shared, unused: { minimum: 7_002 } } });

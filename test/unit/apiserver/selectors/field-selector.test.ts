@@ -43,7 +43,7 @@ describe('apiserver/selectors/field-selector', () => {
     ]);
   });
 
-  it('finds the name that a selector pins', () => {
+  it('extracts the object name that a selector requires', () => {
     const selector = parseFieldSelector('status.phase!=x,metadata.name=web');
     assert.equal(requiredValue(selector, 'metadata.name'), 'web');
     assert.equal(requiredValue(selector, 'status.phase'), undefined);

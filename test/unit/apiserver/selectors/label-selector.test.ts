@@ -30,7 +30,7 @@ describe('apiserver/selectors/label-selector', () => {
     { selector: '!constructor', want: true },
   ];
   for (const { selector, want } of matches) {
-    it(`${want ? 'lets through' : 'stops'} by "${selector}"`, () => {
+    it(`${want ? 'lets through' : 'stops'} a labelled object with the selector "${selector}"`, () => {
       assert.equal(matchesLabels(parseLabelSelector(selector), labels), want);
     });
   }

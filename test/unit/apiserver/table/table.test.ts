@@ -93,7 +93,7 @@ describe('apiserver/table/table', () => {
     assert.deepEqual(second['metadata'], { resourceVersion: '7' });
   });
 
-  it('adds as much of the object as is asked for', () => {
+  it('includes as much of the object in each row as the client requests', () => {
     const object = { apiVersion: 'x.io/v1', kind: 'Foo', metadata, spec: {} };
     const added = (['None', 'Object', 'Metadata'] as const).map((includeObject) => {
       const table = createTabulator(buildKind({})).table([object], {}, { ...request, includeObject });

@@ -8,7 +8,7 @@ import {
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 describe('apiserver/verbs/read/continue-token', () => {
-  it('reads what it wrote', () => {
+  it('decodes a token that it has encoded', () => {
     const token = { revision: 41, after: 'default/web-1' };
     assert.deepEqual(parseContinueToken(formatContinueToken(token)), token);
   });

@@ -4,7 +4,10 @@ import { createObjectCodec, decodeCacheSize } from '../../../../src/apiserver/re
 import type { ResourceKind } from '../../../../src/apiserver/registry/resource-kind.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import { createTabulator } from '../../../../src/apiserver/table/table.ts';
-import { encodeListFromStoredBytes, encodeTableFromStoredBytes } from '../../../../src/apiserver/verbs/read/encode-list-from-stored-bytes.ts';
+import {
+  encodeListFromStoredBytes,
+  encodeTableFromStoredBytes,
+} from '../../../../src/apiserver/verbs/read/encode-list-from-stored-bytes.ts';
 import type { StoredEntry } from '../../../../src/consensus/store/store.ts';
 import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
@@ -44,7 +47,7 @@ const objects = fc.array(
 );
 
 describe('apiserver/verbs/read/encode-list-from-stored-bytes', () => {
-  it('writes what building the list and encoding it would write', () => {
+  it('produces the same output as building the list and encoding it', () => {
     fc.assert(
       fc.property(objects, versions, fc.boolean(), (all, storedVersion, hidesOwners) => {
         const kind = buildFoos(storedVersion);
@@ -57,7 +60,10 @@ describe('apiserver/verbs/read/encode-list-from-stored-bytes', () => {
         const items = entries.map((entry) => kind.codec.decode(entry));
         const metadata = { resourceVersion: '9' };
         const list = { kind: 'FooList', apiVersion, metadata, items };
-        assert.deepEqual(parse(encodeListFromStoredBytes(entries, metadata, kind)), parse(JSON.stringify(list)));
+        assert.deepEqual(
+          parse(encodeListFromStoredBytes(entries, metadata, kind)),
+          parse(JSON.stringify(list)),
+        );
         for (const includeObject of includes) {
           const request = {
             includeObject,
@@ -86,7 +92,9 @@ describe('apiserver/verbs/read/encode-list-from-stored-bytes', () => {
     const kept = kind.codec.decode(first);
     const now = Date.parse('2026-01-02T00:00:00Z');
     const request = { includeObject: 'Metadata', apiVersion: tableVersion, now } as const;
-    const table = parse(encodeTableFromStoredBytes(entries, {}, kind, request)) as { rows: { cells: unknown[] }[] };
+    const table = parse(encodeTableFromStoredBytes(entries, {}, kind, request)) as {
+      rows: { cells: unknown[] }[];
+    };
     assert.deepEqual(
       table.rows.map(({ cells }) => cells[1]),
       entries.map((_, index) => index),

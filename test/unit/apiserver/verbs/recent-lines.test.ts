@@ -19,11 +19,13 @@ describe('apiserver/verbs/watch/encoded-event-cache', () => {
   });
 
   it('retains no memory beyond the event', () => {
-    const line = new EncodedEventCache().get(changeAt(1), 'ADDED', () => Buffer.from('a view of a shared block'));
+    const line = new EncodedEventCache().get(changeAt(1), 'ADDED', () =>
+      Buffer.from('a view of a shared block'),
+    );
     assert.equal(line.buffer.byteLength, line.byteLength);
   });
 
-  it('keeps the events of one change apart by their type', () => {
+  it('caches the watch events of one change separately by event type', () => {
     const lines = new EncodedEventCache();
     const change = changeAt(1);
     const first = lines.get(change, 'ADDED', () => Buffer.from('added'));
@@ -35,7 +37,7 @@ describe('apiserver/verbs/watch/encoded-event-cache', () => {
     ['many', 1, 200],
     ['big', 300_000, 8],
   ] as const) {
-    it(`forgets the oldest of ${name} events, and knows the newest`, () => {
+    it(`evicts the oldest of ${name} events from the cache, and keeps the newest`, () => {
       const lines = new EncodedEventCache();
       const changes = Array.from({ length: count }, (_, index) => changeAt(index));
       const encode = (): Buffer => Buffer.alloc(bytes);

@@ -98,7 +98,7 @@ function answering(answers: Readonly<Record<string, string>>, asked: string[] = 
   };
 }
 
-describe('cli/cloud: the questions', () => {
+describe('cli/cloud: the setup prompts', () => {
   it('suggest the empty, unpartitioned internal disks, and the unused interface', async () => {
     const survey = surveyOf();
     const desired = await promptForSetup(
@@ -131,7 +131,7 @@ describe('cli/cloud: the questions', () => {
     );
   });
 
-  it('are only about the member that is new', async () => {
+  it('ask only about a newly added member', async () => {
     const asked: string[] = [];
     const survey = surveyOf({
       hosts: [host('a'), host('b')],

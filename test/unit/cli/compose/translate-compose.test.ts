@@ -186,7 +186,7 @@ describe('cli/compose: translateCompose', () => {
     ['labels: [a.b=c d]', { config: { 'user.label.a.b': 'c d' } }],
   ];
   for (const [keys, wanted, secrets = {}] of served) {
-    it(`takes ${keys}`, async () => {
+    it(`translates ${keys}`, async () => {
       const composition = await compose(`services: {web: {image: nginx, ${keys}}}${top}`, {
         pass: 'word\n',
         'a.env': 'A=file\nB=file',
@@ -247,7 +247,7 @@ describe('cli/compose: translateCompose', () => {
     ['user: $WHO', /^user: the variable WHO is not set/],
   ];
   for (const [keys, note] of named) {
-    it(`names ${keys}`, async () => {
+    it(`prints a note about ${keys}`, async () => {
       const { notes } = await compose(
         `services: {web: {image: nginx, ${keys}}}\nsecrets: {far: {external: true}}`,
       );
@@ -318,7 +318,7 @@ services:
     assert.match(JSON.stringify(objects.at(-1)), /"after":\["job","loop"\]/);
   });
 
-  it('suggests no directory in the place of a socket', () => {
+  it('does not suggest creating a directory at the path of a socket', () => {
     assert.deepEqual(describeHostNeeds([], ['/var/run/docker.sock']), []);
     assert.equal(describeHostNeeds([], ['/var/run/docker.sock', '/srv/a']).at(-1), '  mkdir -p /srv/a');
   });

@@ -6,7 +6,11 @@ import { compose } from '../../../support/compose.ts';
 function parse(text: string): Record<string, string> {
   const shell = new Map([['SHELL', 'outer']]);
   const variables = new Map<string, string>();
-  const scope = { lookUp: (name: string) => shell.get(name), charge: createSizeBudget(), note: () => undefined };
+  const scope = {
+    lookUp: (name: string) => shell.get(name),
+    charge: createSizeBudget(),
+    note: () => undefined,
+  };
   parseEnvFile({ file: '.env', text }, scope, variables);
   return Object.fromEntries(variables);
 }

@@ -13,7 +13,7 @@ describe('cli/doctor: encryption', () => {
     assert.deepEqual(evaluate({ dataDirectory: 'Plain', swap: 'Plain' }, undefined), []);
   });
 
-  it('names what is plain or not reported once any member encrypts', () => {
+  it('lists unencrypted or unreported storage once any member uses encryption', () => {
     assert.deepEqual(
       evaluate(
         { dataDirectory: 'Encrypted', swap: 'Plain' },

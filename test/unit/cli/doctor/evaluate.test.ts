@@ -271,7 +271,7 @@ describe('cli/doctor', () => {
     assert.equal(last?.help, 'kubectl describe instance bad -n default');
   });
 
-  it('says below each problem what to do', () => {
+  it('prints a remedy below each problem', () => {
     const text = formatFindings(evaluateHost({ ...soundHost, missingPackages: ['lxc'] }));
     assert.match(
       text,

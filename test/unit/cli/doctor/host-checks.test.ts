@@ -79,7 +79,7 @@ describe('cli/doctor: host checks', () => {
     assert.equal(listProblems({ sysctls }, [], 2_000), '');
   });
 
-  it('believes members that have an lxcfs of their own', () => {
+  it('does not report a missing lxcfs if the members report that they have their own', () => {
     assert.equal(listProblems({ ...noLxcfs, shutdownUnit: 'absent' }, [reportLxcfs('n1', 'True')]), '');
   });
 

@@ -69,7 +69,13 @@ describe('cli/host: machines of MAAS', () => {
       forget: () => Promise.resolve(void (world.isForgotten = true)),
     };
     const report = (line: string) => void world.told.push(line);
-    return provisionHost(host, goal, { source: await open(requests), clock, report, endMs: 150_000, keepsFailed });
+    return provisionHost(host, goal, {
+      source: await open(requests),
+      clock,
+      report,
+      endMs: 150_000,
+      keepsFailed,
+    });
   }
 
   /** The next so many answers to that operation are spoilt, after it has taken effect. */
@@ -88,7 +94,7 @@ describe('cli/host: machines of MAAS', () => {
     };
   }
 
-  it('deploys one that fits, knows its zone, and releases that alone', async () => {
+  it('deploys a matching machine, reads its zone, and releases only that machine', async () => {
     const state = await make({
       requests: {
         constraints: [
@@ -107,7 +113,7 @@ describe('cli/host: machines of MAAS', () => {
   });
 
   for (const op of ['allocate', 'deploy']) {
-    it(`makes nothing twice when the answer to ${op} is lost`, async () => {
+    it(`repeats no action when the response to ${op} is lost`, async () => {
       spoil(op, (response) => response.destroy());
       assert.equal(await make(), undefined);
       assert.match(world.told.join(), /the same command to continue/);
@@ -134,13 +140,13 @@ describe('cli/host: machines of MAAS', () => {
     assert.deepEqual([maas.changes, world.isForgotten], [['allocate a1', 'deploy a1'], false]);
   });
 
-  it('keeps a member, whatever MAAS says of it', async () => {
+  it('keeps a machine that has joined the cluster, regardless of its MAAS status', async () => {
     Object.assign(world, { failure: 'no disk', isMember: true });
     await make();
     assert.deepEqual(maas.changes, ['allocate a1', 'deploy a1']);
   });
 
-  it('keeps a host that is late, and says where its log is', async () => {
+  it('keeps a host that does not join before the timeout, and prints the location of its log', async () => {
     assert.equal(await make({ joins: false }), undefined);
     assert.match(world.told.join(), /--timeout.*cloud-init-output\.log on node-a1/);
     assert.equal(machines[1]?.status, 'Deployed');
@@ -174,7 +180,7 @@ describe('cli/host: machines of MAAS', () => {
     });
   }
 
-  it('releases neither of two machines that have one claim', async () => {
+  it('releases neither of two machines that are allocated under the same agent name', async () => {
     for (const machine of machines) machine.agent = `muster-${host.claim}`;
     Object.assign(machines[1] ?? {}, { status: 'Deployed' });
     await assert.rejects((await open()).remove(host), /has both node-theirs and node-a1/);
@@ -212,7 +218,10 @@ describe('cli/host: machines of MAAS', () => {
     assert.match(await asked.then(() => 'taken', describeError), /timeout/);
   });
 
-  it('is refused with another secret', async () => {
-    await assert.rejects(createMaasHostProvider({ url: maas.url, key: `${maasKey}x` }), /401 \(the key was rejected/);
+  it('is refused by MAAS if the API key has the wrong secret', async () => {
+    await assert.rejects(
+      createMaasHostProvider({ url: maas.url, key: `${maasKey}x` }),
+      /401 \(the key was rejected/,
+    );
   });
 });

@@ -42,7 +42,7 @@ async function open(objects: readonly KubernetesObject[]) {
 }
 
 describe('cli/host: virtual machines', () => {
-  it('creates what an earlier run left out, and removes all of it but a copy', async () => {
+  it('creates the VM and volumes missing after an earlier run, and removes them, but not a copy of the VM', async () => {
     const copy = { ...own.instance, metadata: { ...own.instance.metadata, name: 'copy' } };
     const { source, listNames } = await open([copy, ...own.volumes.slice(0, 1)]);
     assert.equal((await source.observe(host)).kind, 'unstarted');
@@ -59,7 +59,8 @@ describe('cli/host: virtual machines', () => {
     ]);
     await assert.rejects(
       source.start(host, ''),
-      (error) => error instanceof HostRequestRefusedError && error.message.includes('Instance h1 already exists'),
+      (error) =>
+        error instanceof HostRequestRefusedError && error.message.includes('Instance h1 already exists'),
     );
     await source.remove(host);
     assert.deepEqual(await listNames(), ['h1']);

@@ -22,7 +22,7 @@ describe('cli/host: user data', () => {
       assert.rejects(read(flags), message));
   }
 
-  it('hands a URL to the download as it is, whatever a shell would make of it', async () => {
+  it('passes a URL to the download command unchanged, even with shell metacharacters', async () => {
     const url = "https://a.example/it's;$(false)&.deb";
     const script = buildUserData(await read({ package: [`${url}#sha256=${'a'.repeat(64)}`] }), {
       token: 't',

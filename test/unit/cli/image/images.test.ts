@@ -17,7 +17,7 @@ describe('cli/image', () => {
     });
   }
 
-  it('takes a word without a colon for the name of an image', () => {
+  it('treats an argument without a colon as an image name', () => {
     assert.equal(parseRemoteImageRef('busybox'), undefined);
   });
 
@@ -46,7 +46,7 @@ describe('cli/image', () => {
     });
   }
 
-  it('finds an image by the beginning of its fingerprint, if that is no other one’s', () => {
+  it('finds an image by a fingerprint prefix, if the prefix is unique', () => {
     const build = (name: string, digit: string) =>
       buildImage(name, { status: { digest: `sha256:abcdef${digit.repeat(58)}` } });
     const items = [build('a', '0'), build('alias', '0'), build('b', '1')];

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
-import { adaptInstanceToCluster, type AdaptInstanceFlags, type ExistingClusterObjects } from '../../../../src/cli/import/adapt-instance-to-cluster.ts';
+import {
+  adaptInstanceToCluster,
+  type AdaptInstanceFlags,
+  type ExistingClusterObjects,
+} from '../../../../src/cli/import/adapt-instance-to-cluster.ts';
 import { adaptImportedSnapshots } from '../../../../src/cli/import/adapt-imported-snapshots.ts';
 import type { LxdInstance } from '../../../../src/lxd/lxd-objects.ts';
 
-describe('an instance of elsewhere in this cluster', () => {
+describe('an instance imported from another system', () => {
   const usual: Profile = {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Profile',
@@ -71,7 +75,7 @@ describe('an instance of elsewhere in this cluster', () => {
     assert(notes.includes('Its root disk was in pool tank, and is now in local'));
   });
 
-  it('names what its profiles gave it, or keeps that', () => {
+  it('lists the settings from its original profiles, or inlines them if imported without profiles', () => {
     const instance = { expanded_config: { 'limits.cpu': '2' } };
     assert.match(String(fit(instance).notes), /Its original profiles set limits.cpu;/);
     const { spec } = fit(instance, { profiles: false, network: 'lan', storage: 'fast' });
@@ -84,7 +88,7 @@ describe('an instance of elsewhere in this cluster', () => {
     assert.deepEqual([spec.resources, spec.devices?.['data']], [undefined, { type: 'none' }]);
   });
 
-  it('is not refused for what the user may not see', () => {
+  it('is not refused because of objects that the user may not read', () => {
     const hidden = { profiles: undefined, networks: undefined, pools: undefined, volumes: undefined };
     assert.deepEqual(fit({ profiles: ['gpu'], devices: { data, eth0, root } }, {}, hidden).spec.profiles, [
       'gpu',
@@ -92,7 +96,7 @@ describe('an instance of elsewhere in this cluster', () => {
   });
 });
 
-describe('snapshots of elsewhere', () => {
+describe('snapshots imported from another system', () => {
   const nowMs = Date.parse('2026-01-01T00:00:00Z');
   for (const [said, want] of [
     ['0001-01-01T00:00:00Z', undefined],
@@ -101,7 +105,10 @@ describe('snapshots of elsewhere', () => {
     ['soon', undefined],
   ] as const) {
     it(`expire ${want ?? 'never'} for ${said}`, () =>
-      assert.equal(adaptImportedSnapshots([{ name: 'a', expires_at: said }], nowMs).snapshots[0]?.expiresAt, want));
+      assert.equal(
+        adaptImportedSnapshots([{ name: 'a', expires_at: said }], nowMs).snapshots[0]?.expiresAt,
+        want,
+      ));
   }
 
   it('get distinct names if their translated names collide', () => {

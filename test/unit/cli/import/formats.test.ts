@@ -55,7 +55,7 @@ describe('the index of an export of LXD or Incus', () => {
     it(`is refused as ${text.slice(0, 50)}`, () => assert.throws(() => parseLxdIndex(text), why));
   }
 
-  it('has owners shifted back, also in ACLs and capabilities', () => {
+  it('unshifts file owner IDs, also in ACLs and capabilities', () => {
     const range = '{"Isuid":true,"Isgid":true,"Hostid":1000000,"Nsid":0,"Maprange":65536}';
     const records = (id: number) => {
       const tail = Buffer.from(Uint32Array.of(id).buffer).toString('latin1');
@@ -80,7 +80,7 @@ describe('the index of an export of LXD or Incus', () => {
     assert.deepEqual([...records], [['SCHILY.xattr.system.posix_acl_access', acl]]);
   });
 
-  it('keeps no template from overwriting what the owner has made of a file', () => {
+  it('drops the create trigger of templates, except for /etc/hostname, and reports a missing template', () => {
     const template = '{template: t, when: [create, copy]}';
     const metadata = `templates: {/etc/hosts: ${template}, /etc/hostname: ${template}, /x: {template: gone}}`;
     const left: string[] = [];

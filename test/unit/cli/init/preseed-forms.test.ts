@@ -46,7 +46,7 @@ cluster: null`;
 describe('cli/init: preseeds as LXD and Incus print them', function () {
   this.timeout(60_000);
 
-  it('takes a dump, whose objects the API accepts', () => {
+  it('accepts a preseed dump, and produces objects that the API accepts', () => {
     const { specs, notes, trustPassword } = plan(dump, { validate: validateOffline });
     assert.equal(trustPassword, undefined);
     assert.deepEqual(specs, {
@@ -76,7 +76,7 @@ describe('cli/init: preseeds as LXD and Incus print them', function () {
       assert.match(notes, want);
   });
 
-  it("gives a new bridge LXD's defaults, and one that exists only what the preseed names", () => {
+  it("gives a new bridge LXD's defaults, and an existing bridge only the keys in the preseed", () => {
     const preseed = parsePreseed('networks: [{name: br, config: {ipv4.address: 10.7.0.1/24}}]');
     const made = planInit(preseed, { name: 'here', address: '192.0.2.9', hasIpv6: true });
     assert(made.kind === 'bootstrap');
@@ -143,7 +143,7 @@ profiles:
       plan(text);
     });
 
-  it('takes what a new host or the preseed has, and any parent of a NIC', () => {
+  it('accepts references to objects that a new host or the preseed has, and any parent of a NIC', () => {
     plan(dump, { newHost });
     const text = `
 networks: [{name: lan, type: macvlan, config: {parent: eno1}}, {name: br}, {name: up, type: physical, config: {parent: br}}]

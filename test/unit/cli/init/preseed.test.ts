@@ -117,7 +117,7 @@ cluster:
     });
   });
 
-  it("founds a cluster with the host's defaults from an empty file", () => {
+  it("bootstraps a cluster with the host's defaults from an empty file", () => {
     const made = plan('');
     assert(made.kind === 'bootstrap');
     assert.deepEqual([made.name, made.address], ['here', '192.0.2.9:8443']);

@@ -82,7 +82,7 @@ async function ask(
 }
 
 describe('cli/init/prompt-for-plan', () => {
-  it('founds a cluster when every default is taken', async () => {
+  it('bootstraps a cluster when every default is accepted', async () => {
     const { preseed, problems } = await ask({});
     assert.deepEqual(problems, []);
     assert.deepEqual(preseed.cluster, { enabled: true, serverName: 'here', memberConfig: [] });
@@ -93,7 +93,7 @@ describe('cli/init/prompt-for-plan', () => {
     ]);
   });
 
-  it('asks a joining host for its token, and what the cluster wants to know', async () => {
+  it('asks a joining host for its token, and for the per-member settings that the cluster needs', async () => {
     const question = { entity: 'storage-pool', name: 'local', key: 'source', value: '/a' };
     const description = '"source" property for storage pool "local"';
     const answers = { joining: 'yes', 'join token': token, 'Choose "source"': '/b' };
@@ -277,7 +277,7 @@ describe('cli/init/prompt-for-plan', () => {
     'trust password': 'open sesame',
   };
 
-  it('lets a host join with the trust password, which goes to nobody before the fingerprint is confirmed', async () => {
+  it('lets a host join with the trust password, which is not sent before the fingerprint is confirmed', async () => {
     const sent: object[] = [];
     const fetchToken: JoinLookups['fetchToken'] = (request) => {
       sent.push(request);
@@ -296,7 +296,7 @@ describe('cli/init/prompt-for-plan', () => {
     await assert.rejects(ask(unconfirmed), /the fingerprint was not confirmed; nothing was sent/);
   });
 
-  it('asks three times for a member that answers, and then gives up', async () => {
+  it('prompts three times for the address of a reachable member, and then gives up', async () => {
     let asked = 0;
     const fetchFingerprint = (): Promise<string> => {
       asked += 1;
@@ -346,7 +346,7 @@ describe('cli/init/prompt-for-plan', () => {
     });
   }
 
-  it('prints answers that are read back as the same', async () => {
+  it('prints the answers in a form that is read back unchanged', async () => {
     const { preseed } = await ask({});
     const { source: _source, ...read } = parsePreseed(formatPreseed(preseed));
     assert.deepEqual(read, { ...preseed, clusterGroups: [], storageVolumes: [] });

@@ -26,9 +26,9 @@ function check(archive: Buffer, top = 'log'): Promise<Buffer> {
   return buffer(checkPulledTree(Readable.from(pieces.map((piece) => Buffer.from(piece, 'latin1'))), top));
 }
 
-describe('cli: a tree that is pulled from a hostile instance', () => {
+describe('cli: a directory archive that is pulled from a hostile instance', () => {
   for (const top of ['log', '.', 'büro']) {
-    it(`passes as it is where it is just ${top}`, async () => {
+    it(`passes unchanged if it contains only the requested directory ${top}`, async () => {
       const archive = Buffer.concat([
         ...[entry('5', `${top}/`), entry('5', `${top}/old/`), entry('0', `${top}/old/a`, 'text')],
         ...[entry('x', 'records', '15 uid=3000000\n'), entry('2', `${top}/link`), tarEnd],
@@ -67,5 +67,5 @@ describe('cli: a tree that is pulled from a hostile instance', () => {
       assert.rejects(check(Buffer.concat([entry('5', 'log/'), ...entries, tarEnd])), want));
   }
 
-  it('is refused without its end', () => assert.rejects(check(entry('5', 'log/')), /is truncated/));
+  it('is refused if it is truncated', () => assert.rejects(check(entry('5', 'log/')), /is truncated/));
 });

@@ -29,7 +29,7 @@ describe('cli/instance/shared/find-change-blocker', () => {
     },
   ];
   for (const { has, conditions, want } of cases) {
-    it(`says ${has}`, async () => {
+    it(`reports ${has}`, async () => {
       const web = buildInstance('web', { status: { member: 'n1', observedGeneration: 9, conditions } });
       const connection = { clusterApi: new MemoryClusterApi([web]), signal: neverAborted };
       assert.equal(await findChangeBlocker(connection, web, 1), want);

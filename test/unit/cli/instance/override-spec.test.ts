@@ -30,7 +30,7 @@ describe('cli/instance/shared/override-spec', () => {
     assert.equal(override({ device, storage: 'fast' }).devices?.['root']?.disk?.pool, 'fast');
   });
 
-  it('refuses a device that it does not have', () => {
+  it('refuses an override for a device that the instance does not have', () => {
     assert.throws(() => override({ device: ['eth9,mtu=1400'] }), /no such device/);
   });
 });

@@ -38,7 +38,7 @@ describe('cli/instance/shared/set-running', () => {
   const listWanted = async ({ clusterApi }: ReturnType<typeof connect>) =>
     (await clusterApi.list(instances, {})).items.map(({ spec }) => spec.running);
 
-  it('leaves nothing stopped that is restarted, also where one of them is stalled', async () => {
+  it('leaves no restarted instance stopped, even if one of the instances is stalled', async () => {
     const found = [build('bad', [running, stalled]), build('good', [ready])];
     const connection = connect(found);
     await assert.rejects(restartEach(connection, found), /^Error: bad: no such image/);
@@ -79,7 +79,7 @@ describe('cli/instance/shared/set-running', () => {
     await setRunning(connection, other, true);
   });
 
-  it('insists on saved memory at a start, unless that is forced', async () => {
+  it('requires the saved memory to be restored at a start, unless the start is forced', async () => {
     const saved = buildInstance('vm', { spec: { running: false, statefulStop: true } });
     const start = async (force: boolean) => {
       const connection = connect([saved]);

@@ -35,7 +35,7 @@ async function write(keys: readonly string[]): Promise<Buffer> {
 }
 
 describe('consensus/backup', () => {
-  it('gives back what was written, bytes and revisions', async () => {
+  it('reads back the values and revisions that were written', async () => {
     const keys = Array.from({ length: 600 }, (_, index) => `/k/${index}`);
     const { entries, files, manifest: read } = readBackup(await write(keys));
     assert.equal(read.entryCount, 600);
@@ -44,7 +44,7 @@ describe('consensus/backup', () => {
     assert.deepEqual(found, { key: '/k/258', revision: 4, value: Buffer.from([2, 0, 255]) });
   });
 
-  it('refuses a file that ends too soon, wherever', async () => {
+  it('refuses a file that is truncated at any position', async () => {
     const archive = await write(['/a', '/b']);
     // The last of the closing blocks may go: the others say that the archive is whole.
     fc.assert(

@@ -44,7 +44,7 @@ describe('consensus/engine/wire/request-queue', () => {
     assert.deepEqual(sent, ['a', 'b']);
   });
 
-  it('continues after a refusal', async () => {
+  it('continues with the next request after an error response', async () => {
     const { queue, broken, ask } = createQueue();
     const refused = ask('a', () => {
       throw new DatabaseError(1, 'no such table');
@@ -57,7 +57,7 @@ describe('consensus/engine/wire/request-queue', () => {
     assert.deepEqual(broken, []);
   });
 
-  it('breaks the connection after an answer that makes no sense', async () => {
+  it('closes the connection after a malformed response', async () => {
     const { queue, broken, ask } = createQueue();
     const first = ask('a', () => {
       throw new Error('unknown type');
@@ -98,7 +98,7 @@ describe('consensus/engine/wire/request-queue', () => {
     await assert.rejects(ask('a'), /gone/);
   });
 
-  it('breaks the connection when an answer comes that nobody asked for', () => {
+  it('closes the connection on an unsolicited response', () => {
     const { queue, broken } = createQueue();
     queue.deliver(answer);
     assert.deepEqual(broken, ['dqlite sent an unsolicited message of type 8']);

@@ -38,7 +38,7 @@ describe('consensus/engine/wire', () => {
     it(name, () => assert.equal(bytes.toString('hex'), hex(want).toString('hex')));
   }
 
-  it('refuses more parameters than dqlite counts', () => {
+  it('refuses more SQL parameters than dqlite supports', () => {
     assert.throws(() => new RequestWriter().parameters(Array.from({ length: 256 }, () => 1)), /at most 255/);
   });
 

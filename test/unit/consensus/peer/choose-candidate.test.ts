@@ -26,7 +26,7 @@ function listRound(failedRounds: number, clues = {}, hint?: string, voters = ['v
 }
 
 describe('consensus/peer/choose-candidate', () => {
-  it('asks the successor, then the leader that the database names, then the one that a member named', () => {
+  it("tries the leader's successor, then the leader known to the database, then a leader named by a member", () => {
     assert.deepEqual(listRound(0, { successor: 'v3', told: 'spare' }, 'v2'), ['v3', 'v2', 'spare']);
   });
 

@@ -46,13 +46,13 @@ describe('consensus/peer/frame', () => {
     );
   });
 
-  it('refuses lengths that no member sends', () => {
+  it('refuses invalid frame lengths', () => {
     assert.throws(() => new FrameReader().push(Buffer.alloc(8, 0xff)));
   });
 });
 
 describe('consensus/peer/messages', () => {
-  it('carries revisions', () => {
+  it('encodes and decodes revisions', () => {
     const batch = [
       { revision: 4, transactionId: 'a.1', operations: [put('/ä', 'eins'), remove('/b')] },
       { revision: 5, transactionId: 'a.2', operations: [put('/c', '')] },
@@ -60,12 +60,12 @@ describe('consensus/peer/messages', () => {
     assert.deepEqual(decodeRevisions(...through(encodeRevisions(batch))), asBytes(batch));
   });
 
-  it('carries entries', () => {
+  it('encodes and decodes store entries', () => {
     const entries = [{ key: '/a', revision: 3, value: Buffer.from('x') }];
     assert.deepEqual(decodeEntries(...through(encodeEntries(entries))), asBytes(entries));
   });
 
-  it('carries a transaction', () => {
+  it('encodes and decodes a transaction', () => {
     const transaction = { conditions: [{ key: '/a', revision: 0 }], operations: [put('/a', 'x')], term: 2 };
     const decoded = decodeTransaction(...through(encodeTransaction(transaction, 'run.1')));
     assert.deepEqual(decoded, asBytes({ transaction, transactionId: 'run.1' }));
@@ -99,12 +99,12 @@ describe('consensus/peer/messages', () => {
     });
   }
 
-  it('refuses a payload that is interrupted', () => {
+  it('refuses a truncated payload', () => {
     const { fields } = encodeEntries([{ key: '/a', revision: 3, value: Buffer.from('xyz') }]);
     assert.throws(() => decodeEntries(...through({ fields, payload: Buffer.from('x') })), /truncated frame/);
   });
 
-  it('carries a failure with its code', () => {
+  it('encodes and decodes a failure with its code', () => {
     const fields = encodeFailure(new ConsensusError('Fenced', 'committing'));
     const failure = decodeFailure({ kind: 'failure', ...fields });
     assert.deepEqual(

@@ -119,7 +119,7 @@ describe('pings between members', () => {
     close();
   });
 
-  it('that ask for no answer, as those of an earlier release do, are answered too', async () => {
+  it('are answered even if they request no reply, like the pings of an earlier release', async () => {
     const clock = new FakeClock();
     const { far, end } = followAlone(clock);
     for (let count = 0; count < 4; count += 1) {
@@ -129,7 +129,7 @@ describe('pings between members', () => {
     assert.deepEqual(end(), ['ping', 'ping', 'ping', 'ping']);
   });
 
-  it('go both ways when the other side does not lead either', async () => {
+  it('are sent in both directions when neither member is the leader', async () => {
     const clock = new FakeClock();
     const { end } = followAlone(clock);
     await pass(clock, 1_400);

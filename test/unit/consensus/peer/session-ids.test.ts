@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createSessionIds, isEarlierSession } from '../../../../src/consensus/peer/session-ids.ts';
 
 describe('consensus/peer/session-ids', () => {
-  it('orders the sessions of one process, and no others', () => {
+  it('orders session IDs only if they come from the same process', () => {
     const next = createSessionIds();
     const ids = Array.from({ length: 10 }, next);
     const [ninth = '', tenth = ''] = ids.slice(-2);

@@ -32,7 +32,7 @@ describe('consensus/space/admission', () => {
     [['ok', 'low', 'full', 'ok', 'gone'], 'low', ['n2', 'n3']],
   ];
   for (const [[own = 'ok', ...others], level, short, heirs = []] of cases) {
-    it(`takes ${level} from voters that are ${[own, ...others].join(', ')}`, () => {
+    it(`derives the disk space level ${level} from voters whose disks are ${[own, ...others].join(', ')}`, () => {
       const all = others.map((one, index) => voter(one, index + 1));
       assert.deepEqual(evaluateAdmission(voter(own, 0), all), { level, short, heirs });
     });

@@ -27,7 +27,7 @@ describe('consensus/space/disk-reserve', () => {
     it(`plans ${name}`, () => assert.equal(planReserve(disk) / mebibyte, want));
   }
 
-  it('never makes the disk low by itself', () => {
+  it('never reserves so much that the disk becomes low on space', () => {
     for (let free = 64; free < 300; free += 1) {
       const before = report(free, 0);
       const takenBytes = planReserve(before);

@@ -114,7 +114,7 @@ describe('consensus/space/space-guard', () => {
 
   const create = { operations: [put('/new', 10)] };
 
-  it('does not wait for others to refuse when the own disk is full', async () => {
+  it("refuses writes at once when the local disk is full, without waiting for other voters' reports", async () => {
     const bench = new Bench();
     bench.report = evaluateDisk({ freeBytes: 0, snapshotBytes: 0, reserveBytes: 0 }, 'ok');
     assert.equal(bench.refuses(create), true);
@@ -160,7 +160,7 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('notices that a voter is gone whose space was counted on', async () => {
+  it('detects the loss of a voter whose free disk space it relied on', async () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
     bench.guard.look();

@@ -71,7 +71,7 @@ describe('consensus/store/replicated-store', () => {
   const unknown = new ConsensusError('Unknown', 'waiting');
   const notLeader = new ConsensusError('NotLeader', 'leading');
 
-  it('answers when its own cache holds the revision', async () => {
+  it('acknowledges a write once the local cache has its revision', async () => {
     const bench = new Bench();
     await bench.lead(1, committed);
     await bench.commit();
@@ -103,7 +103,7 @@ describe('consensus/store/replicated-store', () => {
     }
   });
 
-  it('sends what was not sent to the next leader', async () => {
+  it('retries an unsent transaction on the next leader', async () => {
     const bench = new Bench();
     await bench.lead(1, notLeader);
     await bench.commit();
@@ -112,7 +112,7 @@ describe('consensus/store/replicated-store', () => {
     assert.deepEqual([bench.outcome, bench.submitted], ['committed 1', ['1:mine', '2:mine']]);
   });
 
-  it('finds the outcome of a lost answer by its id', async () => {
+  it("looks up a transaction's outcome by its ID if the response was lost", async () => {
     const bench = new Bench();
     await bench.lead(1, unknown);
     await bench.commit();
@@ -142,7 +142,7 @@ describe('consensus/store/replicated-store', () => {
     assert.equal(bench.outcome, 'Unknown');
   });
 
-  it('admits that it does not know when the history was compacted meanwhile', async () => {
+  it("reports a transaction's outcome as unknown if the history was compacted meanwhile", async () => {
     const bench = new Bench();
     await bench.lead(1, unknown);
     await bench.commit();
@@ -152,7 +152,7 @@ describe('consensus/store/replicated-store', () => {
     assert.equal(bench.outcome, 'Unknown');
   });
 
-  it('shares a read barrier among those who wait, and never joins an older one', async () => {
+  it('shares a read barrier among waiting readers, and never reuses a barrier that started earlier', async () => {
     const bench = new Bench();
     let rounds = 0;
     const gate = Promise.withResolvers<number>();

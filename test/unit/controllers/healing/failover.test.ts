@@ -4,7 +4,11 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import type { FenceDevice } from '../../../../src/api/generated/fence-device.ts';
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
-import { failoverCondition, failoverTargetAnnotation, parseFailoverScope } from '../../../../src/api/link/failover.ts';
+import {
+  failoverCondition,
+  failoverTargetAnnotation,
+  parseFailoverScope,
+} from '../../../../src/api/link/failover.ts';
 import * as replica from '../../../../src/api/link/replica.ts';
 import { runFailover } from '../../../../src/controllers/healing/take-over.ts';
 import { createFailoverCheck } from '../../../../src/hostagent/instance/start/failover-check.ts';
@@ -34,7 +38,11 @@ function buildLink(reason = 'Unreachable', said = 'Armed'): ClusterLink {
 }
 
 function buildShop(mode = 'standby', from = 'paris') {
-  const annotations = { ...stamp, [replica.replicaClusterAnnotation]: from, [failoverTargetAnnotation]: from };
+  const annotations = {
+    ...stamp,
+    [replica.replicaClusterAnnotation]: from,
+    [failoverTargetAnnotation]: from,
+  };
   const labels = { [replica.replicaModeLabel]: mode };
   return {
     apiVersion: 'v1',
@@ -187,7 +195,7 @@ describe('failover: taking over', () => {
   ] as const;
   for (const [what, acts, want] of cases) it(what, async () => assert.equal(await takeOver(acts), want));
 
-  it('needs all devices of a group', async () => {
+  it('needs all fence devices of a group', async () => {
     const facts = { ...due, devices: [buildDevice('n1'), inGroup('a'), inGroup('b')] };
     assert.equal(await takeOver({}, facts), 'Fencing [a,b,n1] leader -');
     assert.equal(await takeOver({ ask: failing('b') }, facts), 'FenceFailed [] standby paris');
@@ -195,7 +203,7 @@ describe('failover: taking over', () => {
   });
 });
 
-describe('failover: a device for a member of another cluster', () => {
+describe('failover: a fence device for a member of another cluster', () => {
   const withState = (state: 'Active' | 'Unreachable') => ({
     ...buildLink(),
     status: {
@@ -246,7 +254,7 @@ describe('failover: a device for a member of another cluster', () => {
   }
 });
 
-describe('failover: a member of the leader', () => {
+describe('failover: a member of the primary cluster', () => {
   const cases = [
     ['starts when its heir knows it and stands by', estate, /^$/],
     ['not when that has taken over', { ...estate, namespaces: [] }, /is not a standby/],
@@ -260,7 +268,7 @@ describe('failover: a member of the leader', () => {
     });
   }
 
-  it('needs one confirmation, which outlasts the failover target', async () => {
+  it('needs one confirmation from the failover target, which stays valid if the target becomes unreachable', async () => {
     const clock = new FakeClock();
     const answers = [undefined, estate];
     const ask = () => Promise.resolve(answers.shift()).then((said) => said ?? assert.fail('cut'));
@@ -273,7 +281,7 @@ describe('failover: a member of the leader', () => {
     assert.deepEqual(seen, [true, true, undefined, undefined]);
   });
 
-  it('is never left out of a list that is too long', () => {
+  it('is not silently dropped from an oversized member list: the entire failover scope is ignored', () => {
     const members = Array.from({ length: 101 }, (_, index) => `n${index}`);
     assert.deepEqual(parseFailoverScope({ ...estate, members }), { namespaces: [], members: [] });
   });

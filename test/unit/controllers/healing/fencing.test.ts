@@ -95,7 +95,7 @@ describe('controllers/healing/power-fencer', () => {
     return `${host.power.isOn ? 'on' : 'off'} ${JSON.stringify(cuts.ensure(lost))}`;
   }
 
-  it('takes the next device when one fails', async () => {
+  it('tries the next fence device when a device fails', async () => {
     assert.equal(await cut([buildDevice('broken'), buildDevice('good')]), 'off {"switchedOffBy":"good"}');
   });
 
@@ -162,7 +162,7 @@ describe('controllers/healing: a group of fence devices', () => {
   ] as const;
   for (const [name, devices, want] of cases) it(name, async () => assert.match(await cut(devices), want));
 
-  it('is confirmed only with a partner on the same member', async () => {
+  it('is confirmed only if a second device of the group fences the same member', async () => {
     const evaluate = (member: string): Promise<string> => {
       const partner = { ...inGroup('b'), spec: { ...inGroup('b').spec, member } };
       const world = {

@@ -63,13 +63,13 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(45), /^bbb/);
   });
 
-  it('heals no more at once than allowed, of each namespace in turn, and does not wait forever for those', async () => {
+  it('limits concurrent healings, serves namespaces in turn, and does not wait forever for a healing', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 2 }) });
     assert.match(await lead(60), /^bab .*maxInstances/);
     assert.match(await lead(60), /^bbb/);
   });
 
-  it('heals the one with the highest priority in a namespace first', async () => {
+  it('heals the instance with the highest priority in a namespace first', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, maxInstances: 1 }) }, {}, '2');
     assert.match(await lead(45), /^aba/);
   });
@@ -103,7 +103,7 @@ describe('controllers/healing/healer', () => {
     assert.match(await lead(170), /^bbb/);
   });
 
-  it('heals the others when one has nowhere to go', async () => {
+  it('heals the other instances when one instance has no eligible member', async () => {
     const lead = openCluster({
       findPlace: ({ metadata }) =>
         metadata.name === '1'
@@ -117,7 +117,7 @@ describe('controllers/healing/healer', () => {
     assert.match(await openCluster({}, { runLease: { epoch: 1, unclaimed: true } })(45), /^bbb/);
   });
 
-  it('does not count on the guard alone where fencing is required', async () => {
+  it('does not rely on the run lease guard alone where fencing is required', async () => {
     const lead = openCluster({ settings: () => ({ ...settings, requireFencing: true }) });
     assert.match(await lead(100), /^aaa .*muster cluster fenced a/);
   });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { connectToLeader, createJsonMessageSplitter } from '../../../../src/controllers/ovn/ovsdb-connection.ts';
+import {
+  connectToLeader,
+  createJsonMessageSplitter,
+} from '../../../../src/controllers/ovn/ovsdb-connection.ts';
 
 describe('controllers/ovn/ovsdb-connection', () => {
   it('splits messages at any chunk boundary', () => {

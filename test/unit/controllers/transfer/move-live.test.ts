@@ -71,7 +71,7 @@ describe('reconcilers/transfer/live', () => {
   for (const [what, one, want] of cases)
     it(`evaluates ${what}`, () => assert.match(findLiveMoveBlocker(one, () => undefined) ?? '', want));
 
-  it('keeps the MAC addresses, on the networks that the profiles there name', () => {
+  it("keeps the MAC addresses, on the networks that the target cluster's profiles name", () => {
     const nic = (network: string, more = {}) => ({ type: 'nic', nic: { network, ...more } }) as const;
     const profile = (network: string) => () =>
       buildProfile('default', { spec: { devices: { eth0: nic(network) } } });

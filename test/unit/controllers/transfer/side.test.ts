@@ -23,7 +23,7 @@ describe('controllers/transfer/side: the instances that are read for one disk', 
     });
   }
 
-  it("are limited to a replica's own, so that a run is not quadratic", async () => {
+  it('are limited to the replicated instance itself, so that a replication run is not quadratic', async () => {
     assert.deepEqual((await side.readOriginOf(db, { mode: 'Replicate' })).instances, [db]);
   });
 });

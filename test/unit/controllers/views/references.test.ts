@@ -28,7 +28,7 @@ function start(filled: readonly Instance[] = []) {
 }
 
 describe('controllers/views/references', () => {
-  it('knows who uses a pool or a network, also through a profile that comes later', () => {
+  it('tracks the users of a pool or a network, also through a profile that is created later', () => {
     const { instances, profiles, pool, network } = start([buildInstance('early', { generation: 1 })]);
     instances.put(buildInstance('own', { generation: 1, spec: { devices: disk('fast') } }));
     assert.deepEqual(pool('fast'), ['instance default/own']);
@@ -43,7 +43,7 @@ describe('controllers/views/references', () => {
     assert.deepEqual([pool('local'), network('lan')], [[], []]);
   });
 
-  it('follows a changed request, a deletion, and another instance of the same name', () => {
+  it('updates the references when an instance is changed, deleted, or recreated under the same name', () => {
     const { instances, pool } = start();
     const using = (uid: string, generation: number, name: string) =>
       buildInstance('web', { uid, generation, spec: { devices: disk(name) } });

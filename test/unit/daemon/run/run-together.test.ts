@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { runTogether } from '../../../../src/daemon/run/run-together.ts';
 
 describe('daemon/run/run-together', () => {
-  it('stops the others when one fails, waits for them, and says why', async () => {
+  it('stops the other tasks when one task fails, waits for them, and reports the cause', async () => {
     const log: string[] = [];
     const { signal } = new AbortController();
     const failing = (): Promise<void> => Promise.reject(new Error('broken'));

@@ -42,7 +42,7 @@ describe('superviseAll', () => {
     assert.deepEqual(warned, ['stuck']);
   });
 
-  it('starts a part again that has failed, and does not wait for the one before', async () => {
+  it('restarts a failed component, and does not wait for the failed run at shutdown', async () => {
     const clock = new FakeClock();
     const logger = silentLogger;
     const stop = new AbortController();

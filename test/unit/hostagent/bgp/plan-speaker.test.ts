@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { NetworkForward } from '../../../../src/api/generated/network-forward.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { listAnnouncements, type AnnouncementInputs } from '../../../../src/hostagent/bgp/list-announcements.ts';
+import {
+  listAnnouncements,
+  type AnnouncementInputs,
+} from '../../../../src/hostagent/bgp/list-announcements.ts';
 import { planSpeaker } from '../../../../src/hostagent/bgp/plan-speaker.ts';
 import { buildNetwork } from '../../../support/host/parent-lab.ts';
 
@@ -45,7 +48,7 @@ function worldWith(changes: Partial<AnnouncementInputs> = {}): AnnouncementInput
   };
 }
 
-describe('hostagent/bgp: what a member announces', () => {
+describe('hostagent/bgp: the routes that a member announces', () => {
   const forwards = [
     forward('198.51.100.1', 'm1'),
     forward('198.51.100.2', 'm2'),
@@ -112,7 +115,7 @@ describe('hostagent/bgp: what a member announces', () => {
   }
 });
 
-describe('hostagent/bgp: whom a member talks to', () => {
+describe('hostagent/bgp: the BGP peers of a member', () => {
   const passwords = { good: btoa('sesame'), hostile: btoa('x\nno router bgp') };
   const cases: readonly (readonly [string, Network['spec']['bgp'], RegExp, sessions: number])[] = [
     ['the same peer twice is one session', bgp, /^$/, 1],

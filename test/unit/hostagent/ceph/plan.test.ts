@@ -12,7 +12,11 @@ import {
   type ReplicationLayout,
   type CephCommandArgs,
 } from '../../../../src/hostagent/ceph/plan.ts';
-import { isSafeToRestartDaemon, summarize, type CephState } from '../../../../src/hostagent/ceph/read-report.ts';
+import {
+  isSafeToRestartDaemon,
+  summarize,
+  type CephState,
+} from '../../../../src/hostagent/ceph/read-report.ts';
 import { buildCeph, buildCephDisk } from '../../../support/build-objects.ts';
 
 const deletionTimestamp = '2026-01-01T00:00:00Z';
@@ -40,7 +44,7 @@ function stateOf(disks: string, differences: Partial<CephState> = {}): CephState
   };
 }
 
-describe('hostagent/ceph: the orders of the keeper', () => {
+describe('hostagent/ceph: the actions planned by the member that manages Ceph', () => {
   for (const [disks, before, wanted, want] of [
     ['a1-', undefined, 3, undefined],
     ['a1', undefined, 3, '1 Disk'],
@@ -52,7 +56,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     ['a1 b1- c1-', '3 Member', 3, '3 Member'],
     ['a1 b1 c1', '3 Member', 2, '2 Member'],
   ] as const)
-    it(`keeps ${want ?? 'nothing'} on ${disks}, after ${before ?? 'nothing'}`, () => {
+    it(`chooses the replica layout ${want ?? 'nothing'} for the disks ${disks}, previously ${before ?? 'nothing'}`, () => {
       const cluster = buildCeph({
         spec: { copies: wanted },
         status: { report: before && { by: 'a', ...layoutOf(before) } },
@@ -79,7 +83,10 @@ describe('hostagent/ceph: the orders of the keeper', () => {
       'osd pool set ours crush_rule muster_by_disk',
       'osd pool set ours size 1 --yes-i-really-mean-it',
     ]);
-    assert.match(spell(planPoolDefaults(layoutOf('2 Member'), state)).join(), /crush_rule 0,.*default_size 2$/);
+    assert.match(
+      spell(planPoolDefaults(layoutOf('2 Member'), state)).join(),
+      /crush_rule 0,.*default_size 2$/,
+    );
   });
 
   const seated = (names: string) =>
@@ -92,7 +99,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     assert.deepEqual(planCephCommands(seated('a c'), [], stateOf('a1', { quorum: [0, 1] })), []);
   });
 
-  it('drains what is deleted, and leaves alone what it does not know', () => {
+  it('drains the OSDs of deleted disks, and ignores unknown OSDs', () => {
     const disks = [buildCephDisk('a1', { deletionTimestamp }), buildCephDisk('b1')];
     const state = stateOf('a1 b1 c1');
     assert.deepEqual(spell(planCephCommands(seated('a b c'), disks, state)), [
@@ -121,7 +128,7 @@ describe('hostagent/ceph: the orders of the keeper', () => {
     assert.equal(planCephCommands(keeping(1), disks, stateOf('a1 b1')).length, 2);
   });
 
-  it('has a damaged group scrubbed again once it has all its copies', () => {
+  it('scrubs a damaged placement group again once it has all its replicas', () => {
     const detail = [
       'pg 4.0 is active+clean+inconsistent, acting [0,3,2]',
       'pg 4.1a is active+undersized+inconsistent, acting [0,2]',

@@ -7,7 +7,7 @@ const hybrid = `31 30 0:27 / /sys/fs/cgroup/systemd rw - cgroup cgroup rw,name=s
 `;
 
 describe('hostagent/cgroup/evacuate-service-cgroup', () => {
-  it('moves out of the service with cgroup v2', () => {
+  it("moves processes out of the service's cgroup with cgroup v2", () => {
     assert.deepEqual(planCgroupMoves(unified, '0::/system.slice/muster.service\n'), [
       { from: '/sys/fs/cgroup/system.slice/muster.service', to: '/sys/fs/cgroup/muster/helpers' },
     ]);

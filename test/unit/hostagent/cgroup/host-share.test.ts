@@ -17,7 +17,7 @@ describe('hostagent/cgroup/host-share', () => {
     },
   ];
   for (const { name, memoryGiB, processCount, keptMiB, want } of cases) {
-    it(`leaves ${name} what it needs`, () => {
+    it(`reserves enough memory and processes for ${name}`, () => {
       const share = computeCombinedLimits({ memoryBytes: memoryGiB * gibibyte, processCount });
       assert.equal((memoryGiB * gibibyte - share.memoryBytes) / 1024 ** 2, keptMiB);
       assert.deepEqual([share.processCount, share.processesEach], want);

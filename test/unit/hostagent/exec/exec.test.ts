@@ -91,7 +91,7 @@ describe('hostagent/exec/broker-protocol', () => {
     return Buffer.concat([header, Buffer.from(stdout + stderr)]);
   };
 
-  it('puts answers together that come in pieces of any size', () => {
+  it('reassembles responses that arrive in chunks of any size', () => {
     const bytes = Buffer.concat([answerFrame(0, 3, 'out', 'err'), answerFrame(1, 11, '', '')]);
     const want: readonly BrokerResponse[] = [
       { id: 7, ending: { kind: 'exited', exitCode: 3 }, isStuck: false, stdout: 'out', stderrTail: 'err' },
@@ -112,7 +112,7 @@ describe('hostagent/exec/broker-protocol', () => {
     assert.deepEqual(ending, { kind: 'notStarted', code: 'ENOENT', message: 'no such file or directory' });
   });
 
-  it('refuses an argument that would become two', () => {
+  it('refuses an argument that would be split into two arguments', () => {
     const evil = { program: 'echo', args: ['a\0b'], timeoutMs: 1, outputLimitBytes: 1 };
     assert.throws(() => encodeRun({ id: 1, command: evil }), /an argument of echo contains a NUL/);
   });
@@ -131,7 +131,7 @@ describe('hostagent/exec/revert', () => {
     return done;
   };
 
-  it('undoes in reverse and throws the first failure', async () => {
+  it('runs the undo steps in reverse order, and throws the first failure', async () => {
     assert.deepEqual(await runWith(true), ['two', 'one', 'Error: work']);
   });
 

@@ -11,7 +11,7 @@ describe('hostagent/image/image-metadata', () => {
     assert.equal(parse({ creation_date: 253_402_300_799 }).createdAt, '9999-12-31T23:59:59Z');
   });
 
-  it('leaves out properties whose names would fill a status', () => {
+  it('omits properties whose names would make the status too large', () => {
     const properties = { os: 'busybox', ['x'.repeat(100_000)]: 'y' };
     assert.deepEqual(parse({ properties }).properties, { os: 'busybox' });
   });

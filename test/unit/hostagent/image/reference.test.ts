@@ -66,7 +66,8 @@ describe('hostagent/image/oci: chooseManifest', () => {
     ));
   it('refuses a malformed digest', () =>
     assert.throws(() => chooseManifest({ manifests }, 's390x'), /no image/));
-  it('leaves an image as it is', () => assert.equal(chooseManifest({ layers: [] }, 'x86_64'), undefined));
+  it('chooses nothing if the manifest is a single image and not an index', () =>
+    assert.equal(chooseManifest({ layers: [] }, 'x86_64'), undefined));
 });
 
 describe('hostagent/image/oci: chooseCredentials', () => {

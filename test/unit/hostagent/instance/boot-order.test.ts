@@ -20,7 +20,7 @@ describe('hostagent/instance/start/boot-order', () => {
     assert.deepEqual(open().mayStart(), ['database', 'cache', 'later']);
   });
 
-  it('lets the others follow when all of them were tried, after the delay of those that were started', async () => {
+  it('starts lower priorities once all higher-priority instances were tried and their boot delay has passed', async () => {
     const { clock, order, mayStart } = open();
     order.note('database', true);
     assert(!mayStart().includes('web'));
@@ -36,7 +36,7 @@ describe('hostagent/instance/start/boot-order', () => {
     assert(mayStart().includes('web'));
   });
 
-  it('orders those that an evacuation has kept stopped, however long ago', async () => {
+  it('applies the boot order to instances that an evacuation has kept stopped, however long ago', async () => {
     const clock = new FakeClock();
     const order = createBootOrder(clock, []);
     order.expect({ uid: 'database', namespace: 'shop', priority: 10, delayMs: 5_000 });

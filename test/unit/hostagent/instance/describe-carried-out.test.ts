@@ -14,7 +14,7 @@ describe('hostagent/instance/status/build-restore-rebuild-status', () => {
     assert.deepEqual(buildRestoreRebuildStatus(build('new', 'old'), disk), done('new'));
   });
 
-  it('does not erase a disk again for the requests in an older backup', () => {
+  it('does not erase a disk again for restore or rebuild requests in an older backup', () => {
     const old = build('old', 'old');
     const reported = { ...old, status: buildRestoreRebuildStatus(old, disk) };
     assert.deepEqual([isRebuildDue(reported, disk), findPendingRestore(reported, disk)], [false, undefined]);

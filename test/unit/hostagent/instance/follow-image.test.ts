@@ -18,5 +18,5 @@ describe('hostagent/instance: findUpdate', () => {
     ['whose disk is being made', follows, { ...disk, isMade: false }, image],
   ];
   for (const [name, ...given] of kept)
-    it(`leaves one alone ${name}`, () => assert.equal(findUpdate(...given), undefined));
+    it(`returns no update for an instance ${name}`, () => assert.equal(findUpdate(...given), undefined));
 });

@@ -9,7 +9,7 @@ describe('hostagent/instance/backend/freeze-limit', () => {
     ['a machine', buildInstance('a', { spec: { type: 'virtual-machine' } }), 120],
     ['a block volume', { ...buildVolume('a'), spec: { pool: 'local', contentType: 'block' } }, 120],
   ] as const) {
-    it(`gives the copy of ${what} ${minutes} minutes`, () => {
+    it(`limits the freeze for a copy of ${what} to ${minutes} minutes`, () => {
       assert.equal(findDefaultFreezeLimitMs(copied), minutes * 60_000);
     });
   }

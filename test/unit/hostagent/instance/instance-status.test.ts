@@ -165,7 +165,7 @@ describe('hostagent/instance/status/instance-status', () => {
     });
   }
 
-  it('reports what keeps a change from being carried out while it runs on as before', () => {
+  it('reports what blocks a change while the instance keeps running unchanged', () => {
     const refusal = { reason: 'ProfileNotFound', message: 'profile "x" does not exist' };
     const { ready } = reportInstance(facts({ observed: observe('Running'), nics: [], refusal }));
     assert.deepEqual(ready, {
@@ -189,7 +189,7 @@ describe('hostagent/instance/status/instance-status', () => {
     assert.deepEqual([ready.status, ready.message], ['True', message]);
   });
 
-  it('tells process, start and addresses while it runs, IPv4 first', () => {
+  it('reports the PID, start time and addresses of a running instance, IPv4 first', () => {
     const status = {};
     writeRunStatus(status, facts({ observed: observe('Running'), addresses: [inet6, inet] }));
     assert.deepEqual(status, {
@@ -203,7 +203,7 @@ describe('hostagent/instance/status/instance-status', () => {
     });
   });
 
-  it('tells a bounded number of addresses, those of our networks before others', () => {
+  it('reports a bounded number of addresses, those of managed networks first', () => {
     const status: NonNullable<Instance['status']> = {};
     const invented = Array.from({ length: 5_000 }, (_, index) => ({
       interface: 'dummy0',
@@ -253,7 +253,7 @@ describe('hostagent/instance/status/instance-status addressRecheckMs', () => {
     },
   ];
   for (const { name, afterMs, addresses, isPolled = true, want } of cases) {
-    it(`looks for an address ${name}`, () => {
+    it(`rechecks the instance's address ${name}`, () => {
       const seen = facts({ observed: observe('Running'), addresses });
       assert.equal(addressRecheckMs(seen, startedAtMs + afterMs, isPolled), want);
     });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { listHealthProblems } from '../../../../src/hostagent/instance/health/list-health-problems.ts';
 
-describe('the troubles of a workload', () => {
+describe('the health problems of an instance', () => {
   const well = { oomKills: 0, stallPercent: 0, memoryLimitBytes: undefined, spaces: {}, hasLostLxcfs: false };
   const withFree = (availableBytes: number) => ({
     spaces: { '/': { availableBytes, sizeBytes: 100, usedBytes: 0 } },

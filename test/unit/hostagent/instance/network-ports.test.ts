@@ -4,7 +4,10 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Informer } from '../../../../src/runtime/informer.ts';
-import { changeAffectsNetworks, listNetworkHosts } from '../../../../src/hostagent/instance/spec/network-ports.ts';
+import {
+  changeAffectsNetworks,
+  listNetworkHosts,
+} from '../../../../src/hostagent/instance/spec/network-ports.ts';
 import { isNicRemovedOrForbidden } from '../../../../src/hostagent/instance/spec/removed-nics.ts';
 import { buildCondition, buildInstance, buildNetwork } from '../../../support/build-objects.ts';
 

@@ -38,7 +38,7 @@ describe('hostagent/instance/status/ready-probes', () => {
     return { clock, asked, ask, probes, woken };
   };
 
-  it('asks again after a pause, until the command ends with 0', async () => {
+  it('retries the probe after a delay, until the command exits with 0', async () => {
     const { clock, asked, ask } = open([1, 0]);
     assert.deepEqual([await ask(), await ask(), asked.length], [false, false, 1]);
     await clock.advance(1_000);

@@ -10,7 +10,7 @@ function recheck(reasons: Record<string, string>) {
 }
 
 describe('hostagent/instance/recheck-cut-off', () => {
-  it('rechecks a cut-off instance that became Stalled just before its restart was due', () => {
+  it('rechecks a disconnected instance that became Stalled just before its restart was due', () => {
     assert.equal(recheck({ Serving: 'CutOff', Prepared: 'Prepared', Stalled: 'AddressChanged' }), 10_000);
   });
 

@@ -117,7 +117,7 @@ describe('hostagent: resolveInputs', () => {
     });
   }
 
-  it('lays an instance over its profile', () => {
+  it("gives an instance's settings precedence over its profile's", () => {
     const profile = {
       env: [
         { name: 'HOST', value: 'a' },

@@ -172,7 +172,7 @@ describe('hostagent/instance/spec/resolve-instance', () => {
     })),
   ];
   for (const { name, spec = {}, world: more = {}, want } of cases) {
-    it(`names ${name}`, () => {
+    it(`reports ${name}`, () => {
       const resolution = resolveInstance(instance(spec), world(more));
       assert.equal(resolution.kind === 'blocked' ? resolution.reason : 'resolved', want);
     });
@@ -199,7 +199,7 @@ describe('hostagent/instance/spec/resolve-instance', () => {
     );
   });
 
-  it('wants no network where the instance leaves it out', () => {
+  it('requires no network if the instance omits it', () => {
     const resolution = resolveInstance(
       instance({ devices: { eth0: none } }),
       world({ getNetwork: () => undefined }),
@@ -208,7 +208,7 @@ describe('hostagent/instance/spec/resolve-instance', () => {
   });
 });
 
-describe('hostagent/instance: a stop with the memory', () => {
+describe('hostagent/instance: a stateful stop', () => {
   const tied: InstanceSpec = { devices: { data: { type: 'disk', disk: { path: '/data', volume: 'data' } } } };
   const evacuated: Instance['status'] = { epoch: 1, evacuation: { from: 'm1', epoch: 1, hold: 'Save' } };
 

@@ -27,14 +27,14 @@ describe('hostagent/instance/start/restart-policy', () => {
     assert.equal(restarts.noteExit('u1', dayMs, 5_000).notBeforeMs, 5_000);
   });
 
-  it('starts at once what ran for a while, and forgets earlier ends', () => {
+  it('immediately restarts an instance that ran for a while, and resets its backoff', () => {
     const restarts = createRestartPolicy();
     restarts.noteExit('u1', 0, 100);
     const { exits, notBeforeMs } = restarts.noteExit('u1', 1_000, 61_000);
     assert.deepEqual([exits, notBeforeMs], [1, 61_000]);
   });
 
-  it('counts each instance by itself', () => {
+  it('tracks the backoff of each instance separately', () => {
     const restarts = createRestartPolicy();
     restarts.noteExit('u1', 0, 100);
     assert.equal(restarts.noteExit('u2', 0, 100).exits, 1);

@@ -20,19 +20,19 @@ describe('hostagent/instance/start/start-obstacle: what the API says of the name
   const inMode = (mode: string) => () =>
     Promise.resolve({ metadata: { name: 'default', labels: { [replicaModeLabel]: mode } } });
 
-  it('starts nothing in a standby, whatever the cache says', async () => {
+  it('starts no instance in a standby namespace, even if the cache is stale', async () => {
     assert.equal((await find(inMode('standby')))?.reason, 'Held');
     assert.equal(await find(inMode('leader')), undefined);
   });
 
-  it('does not guess while the API is away', async () => {
+  it('does not assume that a start is allowed while the API is unreachable', async () => {
     await assert.rejects(
       find(() => Promise.reject(apiError('ServiceUnavailable', 'no leader'))),
       /no leader/,
     );
   });
 
-  it('starts under the roles of an earlier release', async () => {
+  it('allows the start if the RBAC roles of an earlier release forbid reading the namespace', async () => {
     assert.equal(await find(() => Promise.reject(apiError('Forbidden', 'no namespaces'))), undefined);
   });
 });

@@ -28,7 +28,7 @@ function record(ages: readonly (number | undefined)[]): UsageHistory {
 }
 
 describe('hostagent/instance/usage/usage-history', () => {
-  it('tells rates, also across a restart, and leaves out when it was stopped', () => {
+  it('reports usage rates, also across an instance restart, and omits periods when it was stopped', () => {
     const samples = record([7, 8, 1, undefined, 1]).ofInstance('web');
     assert.deepEqual(
       samples.map(({ atMs, cpuCount, bytesPerSecond }) => [atMs / 60_000, cpuCount, bytesPerSecond.read]),
@@ -36,7 +36,7 @@ describe('hostagent/instance/usage/usage-history', () => {
     );
   });
 
-  it('keeps an hour, and nothing of what ended before it', () => {
+  it('keeps one hour of samples, and drops instances that stopped before that hour', () => {
     const history = record([1, 2, ...Array.from({ length: 60 }, () => undefined)]);
     assert.deepEqual([history.ofHost().length, history.ofInstance('web')], [60, []]);
   });

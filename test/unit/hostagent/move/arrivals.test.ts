@@ -38,7 +38,7 @@ describe('hostagent/move/arrivals', () => {
     });
   }
 
-  it('lets others copy while those that fail wait for their next try', async () => {
+  it('lets other incoming moves copy while failed moves wait for their retry', async () => {
     const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
     const pass = { id: '1', namespace: 'red', isLast: false, work: done, wake: () => undefined, end: done };
@@ -52,7 +52,7 @@ describe('hostagent/move/arrivals', () => {
     assert.equal((await arrivals.ensure('blue/web', pass)).kind, 'done');
   });
 
-  it('keeps no instance stopped behind live moves that never end', async () => {
+  it('does not keep a stopped instance queued behind live moves that never complete', async () => {
     const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
     const pass = { id: '1', namespace: 'red', isLast: true, work: done, wake: () => undefined, end: done };

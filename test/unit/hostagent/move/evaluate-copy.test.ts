@@ -65,7 +65,11 @@ describe('hostagent/move/decide-leftover-copy-action', () => {
   for (const [name, move, current, want] of cases) {
     it(name, () => {
       assert.equal(
-        decideLeftoverCopyAction({ uid: 'u', move, object: build({ status: { epoch: 3 } }) }, current, 'here'),
+        decideLeftoverCopyAction(
+          { uid: 'u', move, object: build({ status: { epoch: 3 } }) },
+          current,
+          'here',
+        ),
         want,
       );
     });

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { evaluateLiveMoveOffer, type LiveMoveOffer } from '../../../../src/hostagent/move/evaluate-live-move-offer.ts';
+import {
+  evaluateLiveMoveOffer,
+  type LiveMoveOffer,
+} from '../../../../src/hostagent/move/evaluate-live-move-offer.ts';
 
 describe('hostagent/move/evaluate-live-move-offer', () => {
   const offered: LiveMoveOffer = { step: 'Send', state: 'Offered', staysUp: true, isLeftFrozen: false };

@@ -78,7 +78,7 @@ describe('hostagent/network/network-agent', () => {
     assert.deepEqual(await world.run({ ipv4Address: subnet, conditions: null }), ['Created', subnet]);
   });
 
-  it('carries out its ACLs also while the rest of a network fails', async () => {
+  it("applies a network's ACLs even while its other setup steps fail", async () => {
     const world = build();
     await world.create();
     await world.run({ ipv4Address: subnet });
@@ -90,7 +90,7 @@ describe('hostagent/network/network-agent', () => {
     assert.deepEqual(world.guardedBy, [undefined, ['closed']]);
   });
 
-  it('goes through the NICs of a joined bridge only when it knows the ports', async () => {
+  it('processes the NICs of a multi-member bridge only after the port cache has synced', async () => {
     const order: string[] = [];
     const world = build({
       portsSynced: setTimeout(50).then(() => void order.push('ports')),

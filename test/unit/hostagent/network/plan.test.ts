@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
-import type { NetworkObservation, NetworkSpec, NetworkComponent } from '../../../../src/hostagent/network/driver.ts';
-import { planNicDhcpAndRules, planNetwork, planNetworkRemoval } from '../../../../src/hostagent/network/plan.ts';
+import type {
+  NetworkObservation,
+  NetworkSpec,
+  NetworkComponent,
+} from '../../../../src/hostagent/network/driver.ts';
+import {
+  planNicDhcpAndRules,
+  planNetwork,
+  planNetworkRemoval,
+} from '../../../../src/hostagent/network/plan.ts';
 
 const network: NetworkSpec = {
   name: 'muster0',
@@ -61,7 +69,7 @@ describe('hostagent/network/plan', () => {
     });
   }
 
-  it('deletes only what is ours', () => {
+  it('deletes only resources that Muster manages', () => {
     const observed: readonly Pick<NetworkObservation, 'ownerUid' | 'pieces'>[] = [
       { ownerUid: 'n1', pieces: complete },
       { pieces: new Map([['service', 'service-1']]) },

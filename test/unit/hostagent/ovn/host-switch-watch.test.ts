@@ -19,12 +19,12 @@ describe('hostagent/ovn/host-switch-watch', () => {
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  it('does not wait on a host that has not run a switch lately', async () => {
+  it('does not wait on a host that has not recently run its own Open vSwitch', async () => {
     assert.equal(await watch.isExpectedBack(), false);
     assert.equal(await new HostSwitchWatch(clock, join(directory, 'missing')).isExpectedBack(), false);
   });
 
-  it('waits two minutes for each restart of a switch that it has seen', async () => {
+  it("waits two minutes for each restart of the host's Open vSwitch", async () => {
     for (let restart = 0; restart < 2; restart += 1) {
       watch.noteRunning();
       assert.equal(await watch.isExpectedBack(), true);
@@ -33,12 +33,12 @@ describe('hostagent/ovn/host-switch-watch', () => {
     }
   });
 
-  it('waits for one that stopped just before musterd started', async () => {
+  it('waits for an Open vSwitch that stopped just before musterd started', async () => {
     await touch(1_000);
     assert.equal(await watch.isExpectedBack(), true);
   });
 
-  it('waits for one that has crashed, and not for one in another network namespace', async () => {
+  it('waits for a crashed Open vSwitch, but ignores one in another network namespace', async () => {
     await writeFile(join(directory, 'ovs-vswitchd.pid'), `${2 ** 22 + 1}\n`); // above the largest pid
     assert.equal(await watch.isExpectedBack(), true);
     await writeFile(join(directory, 'ovs-vswitchd.pid'), `${process.pid}\n`);

@@ -43,7 +43,7 @@ describe('hostagent/storage/guard-driver', () => {
     assert.equal((await guarded.observe(good, signal)).exists, true);
   });
 
-  it('asks again after a while', async () => {
+  it('queries an unresponsive disk again after a delay', async () => {
     const { clock, guarded, state } = build();
     await assert.rejects(guarded.observe(slow, signal), isSilent);
     state.hangs = false;

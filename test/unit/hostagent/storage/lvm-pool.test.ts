@@ -5,7 +5,7 @@ import { createPoolFiles } from '../../../../src/hostagent/storage/pool-files.ts
 import { neverAborted } from '../../../support/build-objects.ts';
 
 describe('hostagent/storage/lvm/lvm-pool', () => {
-  it('blanks the disk of a deleted pool under the name that it has now', async () => {
+  it('wipes the disk of a deleted pool under its current device name', async () => {
     const changes: string[] = [];
     const files = createPoolFiles({
       run({ program, args }) {

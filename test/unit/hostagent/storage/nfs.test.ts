@@ -11,7 +11,7 @@ describe('hostagent/storage/nfs', () => {
     }
   });
 
-  it('takes no entry of the client or the server for a disk', () => {
+  it('does not mistake a directory entry created by the NFS client or server for a disk', () => {
     for (const entry of ['', '.nfs000000000000000100000001', '@eaDir', '.snapshot', '#recycle'])
       assert.equal(decodeName(entry), undefined, entry);
   });
@@ -46,7 +46,7 @@ describe('hostagent/storage/nfs', () => {
       assert.match(findHostnameObstacle({ name: 'm1', hostname: 'a', isKnown }, pool, all) ?? '', want);
     });
 
-  it('mounts without a report of its host name while a member of an earlier release may lead', () => {
+  it('allows the mount before the host name is reported, while a member of an earlier release may be leader', () => {
     const all = [{ metadata: { name: 'm2' }, status: { featureLevels: { oldest: 1, newest: 4 } } }];
     assert.equal(findHostnameObstacle({ name: 'm1', hostname: 'a', isKnown: false }, {}, all), undefined);
   });

@@ -14,7 +14,7 @@ const absent: PoolObservation = {
 const empty: PoolObservation = { ...absent, exists: true };
 const full: PoolObservation = { ...empty, volumes: [{ name: 'default_web_1', rootfs: '/r' }] };
 
-describe('hostagent/storage/plan: a pool that was made', () => {
+describe('hostagent/storage/plan: a previously created pool', () => {
   const pool = { name: 'fast', source: '/srv/fast' };
   const cases = [
     { name: 'is no trouble while it is there', observed: full, want: undefined },

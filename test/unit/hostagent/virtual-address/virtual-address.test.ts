@@ -27,7 +27,7 @@ describe('virtual address: the interface', () => {
     ['10.0.0.100', 'eth7', /this host has no interface eth7/],
   ];
   for (const [address, wanted, expected] of cases) {
-    it(`of ${address}${wanted === undefined ? '' : ` where ${wanted} is wanted`}`, () => {
+    it(`is selected for ${address}${wanted === undefined ? '' : ` where ${wanted} is wanted`}`, () => {
       const choice = chooseLink(address, wanted, links);
       if (typeof expected === 'string') assert.deepEqual(choice, { link: expected });
       else assert.match('problem' in choice ? choice.problem : '', expected);

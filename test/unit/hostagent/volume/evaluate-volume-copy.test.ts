@@ -23,7 +23,7 @@ describe('hostagent/volume/evaluate-volume-copy', () => {
     ['was deleted on the way', brought, undefined, 'remove'],
   ] as const;
   for (const [name, record, status, want] of cases) {
-    it(`says "${want}" of one that ${name}`, () => {
+    it(`returns "${want}" for a volume copy that ${name}`, () => {
       assert.equal(
         evaluateVolumeCopy(record, status && buildVolume('data', status), undefined, 'here'),
         want,

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { isVolumeLockedByMove, type HeldVolumeDeps } from '../../../../src/hostagent/volume/is-volume-locked-by-move.ts';
+import {
+  isVolumeLockedByMove,
+  type HeldVolumeDeps,
+} from '../../../../src/hostagent/volume/is-volume-locked-by-move.ts';
 import { buildInstance, buildVolume } from '../../../support/build-objects.ts';
 
 function buildMoving(differences: Partial<Move>, namespace = 'default'): Instance {

@@ -7,7 +7,7 @@ describe('hostagent/volume: a restore that was done', () => {
   const newer = { snapshot: 'friday' };
   const record = { pool: 'local', isMade: true, restored: newer };
 
-  it('is not done again when the database returns to the time of an older one', () => {
+  it('is not repeated when the database is rolled back to an older restore request', () => {
     const spec = { pool: 'local', restore: older };
     assert.equal(findPendingRestore({ spec, status: { restored: older } }, record), undefined);
     const status = { restored: lastRestoreOf({ spec }, record) };

@@ -53,7 +53,7 @@ describe('hostagent/volume/volume-agent', () => {
 
   // The second: another snapshot was named in between, which does not exist.
   for (const reason of ['Restoring', 'SnapshotNotFound']) {
-    it(`does not call a volume ready while a restore that was taken back continues, after ${reason}`, async () => {
+    it(`does not report a volume as ready while a withdrawn restore is still running, after ${reason}`, async () => {
       const { host, pass } = buildMember(reason, {}, made);
       host.isBusy = true;
       assert.equal(await pass(), reason);

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RotationStep } from '../../../../src/api/cluster/authority.ts';
 import type { CaRotation, UnfinishedRotation } from '../../../../src/membership/authority/rotation-record.ts';
-import { createCurrentCaHolder, caStateInRotation } from '../../../../src/membership/authority/current-ca-holder.ts';
+import {
+  createCurrentCaHolder,
+  caStateInRotation,
+} from '../../../../src/membership/authority/current-ca-holder.ts';
 import { planRotationStep } from '../../../../src/membership/authority/follow-rotation.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
@@ -12,7 +15,7 @@ async function found(keyPem = createPrivateKeyPem()): Promise<KeyedCertificate> 
   return { keyPem, certPem: await createAuthority('c1', keyPem, nowMs) };
 }
 
-describe('api/cluster/authority: a member in an exchange', () => {
+describe('api/cluster/authority: a member during a CA rotation', () => {
   let former: KeyedCertificate;
   let next: KeyedCertificate;
   let open: (step: RotationStep) => UnfinishedRotation;
@@ -79,7 +82,7 @@ describe('api/cluster/authority: a member in an exchange', () => {
     ['Canceled', 'former', 'former', 'former'],
   ];
   for (const [step, signs, shows, trusts] of states) {
-    it(`${step}: ${signs} signs, clients are shown ${shows}, ${trusts} count`, () => {
+    it(`at step ${step}, signs with the ${signs} CA, presents the ${shows} CA, and trusts ${trusts}`, () => {
       const nameOf = (pem: string): string => (pem === next.certPem ? 'new' : 'former');
       const held = createCurrentCaHolder(caStateInRotation(open(step)));
       assert.equal(nameOf(held.certPem), signs);

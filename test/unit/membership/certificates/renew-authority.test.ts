@@ -32,7 +32,7 @@ describe('membership/certificates/renew-authority', () => {
     first = await found(9.5);
   });
 
-  it('does nothing before its last year', async () => {
+  it('does not renew the CA before its last year of validity', async () => {
     const clusterApi = new MemoryClusterApi();
     const own = await found(8.9);
     assert.equal(await renewAuthority(own, { clusterApi, clock }, signal), own.certPem);

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { withRenewedClientCerts, type KubeconfigUsers } from '../../../../src/membership/certificates/renew-users.ts';
+import {
+  withRenewedClientCerts,
+  type KubeconfigUsers,
+} from '../../../../src/membership/certificates/renew-users.ts';
 import {
   createAuthority,
   signClientCertificate,
@@ -49,7 +52,7 @@ function trusting(authority: KeyedCertificate, ...others: readonly KeyedCertific
 }
 
 describe('membership/certificates/renew-users', () => {
-  it('signs a certificate again in its last 90 days, and after its end, for the same key, name and groups', async () => {
+  it('renews a certificate in its last 90 days or after expiry, with the same key, name and groups', async () => {
     const authority = await found();
     for (const years of [9.9, 11]) {
       const file = await buildFile(authority, years);
@@ -76,7 +79,7 @@ describe('membership/certificates/renew-users', () => {
     assert.equal(await withRenewedClientCerts(renewed ?? {}, trusting(next, former), nowMs), undefined);
   });
 
-  it('leaves alone what is good, is of another CA, or belongs to an Identity', async () => {
+  it('does not renew a certificate that is not due, is from another CA, or belongs to an Identity', async () => {
     const authority = await found();
     const files = [
       await buildFile(authority, 1),

@@ -10,7 +10,7 @@ import { readCertificateChain } from '../../../../src/membership/client/certific
 const nowMs = Date.parse('2030-01-01T00:00:00Z');
 const yearMs = 365 * 24 * 3_600_000;
 
-describe('runtime: a certificate chain that people bring', () => {
+describe('runtime: a user-supplied certificate chain', () => {
   const keyPem = createPrivateKeyPem();
   const publicKeyPem = publicKeyPemOf(keyPem);
   const made = { root: '', leaf: '', client: '', expired: '', early: '', otherRoot: '' };
@@ -27,7 +27,7 @@ describe('runtime: a certificate chain that people bring', () => {
     made.otherRoot = await createAuthority('other', createPrivateKeyPem(), nowMs);
   });
 
-  it('takes a chain in order, and says whom clients have to trust', () => {
+  it('accepts a correctly ordered chain, and returns the trust anchor for clients', () => {
     const chain = readCertificateChain(made.leaf + made.root, keyPem, nowMs);
     assert.ok(!('problem' in chain), JSON.stringify(chain));
     assert.equal(chain.anchorPem, made.root);

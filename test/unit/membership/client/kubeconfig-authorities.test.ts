@@ -21,11 +21,11 @@ const file = (...authorities: readonly string[]): KubeconfigWithCas => ({
 });
 
 describe('runtime: CAs of a kubeconfig', () => {
-  it('adds an anchor after the cluster, at every entry of the cluster and at no other', () => {
+  it("appends a trust anchor after the cluster's CA, in this cluster's entries only", () => {
     assert.deepEqual(withAuthorities(file('own'), { anchorPem: pem('anchor') }), file('own', 'anchor'));
   });
 
-  it('replaces an older anchor, and takes it away', () => {
+  it('replaces or removes an older trust anchor', () => {
     assert.deepEqual(withAuthorities(file('own', 'old'), { anchorPem: pem('new') }), file('own', 'new'));
     assert.deepEqual(withAuthorities(file('own', 'old'), {}), file('own'));
   });

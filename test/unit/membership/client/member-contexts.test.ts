@@ -60,7 +60,7 @@ describe('withMemberContexts', () => {
     assert.deepEqual(Object.keys(serversOf(changed)), ['muster', 'muster-n1', 'muster-n2']);
   });
 
-  it('goes to the virtual address first', () => {
+  it("prefers the cluster's virtual address", () => {
     const virtualServer = 'https://10.0.0.100:8443';
     const changed = withMemberContexts(fileOf({ muster: n1.server }), { members: [n1], virtualServer });
     assert.deepEqual(serversOf(changed), { muster: virtualServer, 'muster-n1': n1.server });
@@ -74,7 +74,7 @@ describe('withMemberContexts', () => {
     assert.deepEqual(serversOf(changed), { muster: n1.server, 'muster-old': 'x', 'muster-n1': n1.server });
   });
 
-  it('names contexts like the members where the file does', () => {
+  it("names a new context after its member if the kubeconfig's existing contexts are named that way", () => {
     const n3 = { name: 'n3', server: 'https://10.0.0.3:8443', memberServer: 'https://10.0.0.3:8443' };
     const file = fileOf({ n1: at1, n2: 'https://10.0.0.9:8443' }, 'n1');
     const changed = withMemberContexts(file, { members: [n1, n2, n3], virtualServer: undefined });
@@ -82,7 +82,7 @@ describe('withMemberContexts', () => {
     assert.equal(changed?.['current-context'], 'n1');
   });
 
-  it('changes nothing without a current context, or while nobody is known', () => {
+  it('changes nothing without a current context, or while no member is known', () => {
     assert.equal(withMemberContexts({}, { members: [n1], virtualServer: undefined }), undefined);
     const file = fileOf({ muster: n1.server });
     assert.equal(withMemberContexts(file, { members: [], virtualServer: undefined }), undefined);

@@ -45,7 +45,7 @@ describe('membership/client/read-kubeconfig', () => {
     });
   });
 
-  it('is in the namespace "default" where none is said', () => {
+  it('uses the namespace "default" if the context sets none', () => {
     const { namespace, endpoints } = read('other', 'users');
     assert.deepEqual([namespace, endpoints[0].caPem, endpoints[0].token], ['default', 'two', 'wrong']);
   });

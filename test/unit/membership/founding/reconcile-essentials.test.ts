@@ -55,7 +55,7 @@ describe('reconcileEssentials', () => {
     assert.equal(seen.syncs, 1);
   });
 
-  it('puts back what a user has deleted', async () => {
+  it('recreates an essential object that a user has deleted', async () => {
     const { clusterApi, store, pass, end } = start();
     await pass(2);
     await clusterApi.delete(namespaces, { name: 'default' }, {});

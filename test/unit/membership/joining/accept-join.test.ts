@@ -89,7 +89,7 @@ async function refusalOf(joining: Promise<unknown>): Promise<string> {
 }
 
 describe('membership/joining/accept-join', () => {
-  it('takes a host in: peer, Member object, certificate, and the keys of the cluster', async () => {
+  it("admits a host: adds its peer and Member object, and returns a certificate and the cluster's keys", async () => {
     const { deps, clusterApi, request } = await buildWorld();
     const answer = await join(deps, request);
     const member = await clusterApi.get(members, { name: 'n2' });
@@ -171,7 +171,7 @@ describe('membership/joining/accept-join', () => {
     });
   }
 
-  it('clears away tokens whose host has arrived, and expired ones', async () => {
+  it('deletes expired join tokens, and tokens whose host has joined', async () => {
     const { deps, clock, clusterApi, request } = await buildWorld();
     const { authority } = deps;
     await join(deps, request);

@@ -22,7 +22,7 @@ function entry(differences: Partial<MemberConfigEntry> = {}): MemberConfigEntry 
 }
 
 describe('membership/joining/member-config', () => {
-  it('asks for what the answering member has set, sorted', () => {
+  it('prompts for the member-specific keys that are set on the responding member, sorted', () => {
     assert.deepEqual(listQuestions(targets, 'n1'), [
       {
         entity: 'network',
@@ -42,7 +42,7 @@ describe('membership/joining/member-config', () => {
     assert.deepEqual(listQuestions(targets, 'n2'), []);
   });
 
-  it('asks for the source of a pool in a file, and for a parent that all have so far', () => {
+  it('prompts for the source of a file-backed pool, and for a parent interface that all members share', () => {
     const inFile = buildPool('fast', { spec: { driver: 'btrfs' } });
     const lan = buildNetwork('lan', { spec: { type: 'host-bridge', parent: 'br0' } });
     assert.deepEqual(
@@ -74,7 +74,7 @@ describe('membership/joining/member-config', () => {
     });
   }
 
-  it('adds the part of the new member, and leaves the others alone', () => {
+  it("adds the new member's settings, and does not change those of other members", () => {
     assert.deepEqual(poolMembersWithConfig(pool, 'n2', [entry()]), [
       { name: 'n1', source: '/srv/a' },
       { name: 'n2', source: '/srv/b' },
@@ -92,7 +92,7 @@ describe('membership/joining/member-config', () => {
     });
   });
 
-  it('replaces the part of a member that tries again', () => {
+  it('replaces the settings of a member that retries its join', () => {
     assert.deepEqual(poolMembersWithConfig(pool, 'n1', [entry()]), [{ name: 'n1', source: '/srv/b' }]);
   });
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { linkProxyPath } from '../../../../src/api/link/link.ts';
 import { parseRequestInfo } from '../../../../src/apiserver/http/request-info.ts';
-import { proxyResponseHeaders, proxyRequestHeaders, proxiedPathOf } from '../../../../src/membership/links/proxy-to-linked-cluster.ts';
+import {
+  proxyResponseHeaders,
+  proxyRequestHeaders,
+  proxiedPathOf,
+} from '../../../../src/membership/links/proxy-to-linked-cluster.ts';
 
 const proxy = linkProxyPath('b');
 const web = '/apis/muster.dev/v1alpha1/namespaces/default/instances/web';
@@ -37,7 +41,7 @@ describe('membership/links/proxied-head', () => {
     });
   });
 
-  it('passes nothing back that would steer the client', () => {
+  it('strips response headers that would let the linked cluster control the client', () => {
     const headers = {
       location: '/api',
       'set-cookie': ['a=b'],

@@ -32,7 +32,7 @@ describe('membership/pki/certificates', () => {
     assert.equal(Math.round(years), 10);
   });
 
-  it('signs a member: both usages, its name and every address by which it is called', async () => {
+  it("signs a member certificate with client and server usage, the member's name and all its addresses", async () => {
     const authority = await buildAuthority();
     const publicKeyPem = publicKeyPemOf(createPrivateKeyPem());
     const request = { name: 'n1', hosts: ['192.0.2.1'], publicKeyPem };
@@ -71,7 +71,7 @@ describe('membership/pki/certificates', () => {
     );
   });
 
-  it('pins a key by its SubjectPublicKeyInfo and a certificate by the whole of it', async () => {
+  it('fingerprints a key by its SubjectPublicKeyInfo, and a certificate by its entire content', async () => {
     const { certPem } = await buildAuthority();
     const certificate = new X509Certificate(certPem);
     const spki = certificate.publicKey.export({ type: 'spki', format: 'der' });

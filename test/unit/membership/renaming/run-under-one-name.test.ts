@@ -25,7 +25,11 @@ describe('runWhileNameIsCurrent', () => {
       });
       state.isRunning = false;
     };
-    const done = runWhileNameIsCurrent({ peers, self: { id: '7', name }, clock: systemClock }, work, stop.signal);
+    const done = runWhileNameIsCurrent(
+      { peers, self: { id: '7', name }, clock: systemClock },
+      work,
+      stop.signal,
+    );
     return {
       state,
       async is(names: Partial<Peer>) {

@@ -21,7 +21,7 @@ describe('membership/trust/attempt-limit: limit of attempts', () => {
     assert.equal(limit.waitMs('b'), 0);
   });
 
-  it('forgets an address that gets in, and one that was quiet for an hour', () => {
+  it('resets the failure count of an address after a success, or after an hour without attempts', () => {
     const limit = createAttemptLimit(clock);
     for (const address of ['a', 'b']) for (let tries = 0; tries < 4; tries += 1) limit.failed(address);
     assert.ok(limit.waitMs('a') > 0);
@@ -31,7 +31,7 @@ describe('membership/trust/attempt-limit: limit of attempts', () => {
     assert.equal(limit.waitMs('b'), 0);
   });
 
-  it('stops everybody when too many fail together, whatever their addresses', () => {
+  it('blocks all clients when the total number of failures across addresses is too high', () => {
     const limit = createAttemptLimit(clock);
     for (let tries = 0; tries < 20; tries += 1) limit.failed(`10.0.0.${tries}`);
     assert.equal(limit.waitMs('192.0.2.1'), 60_000);

@@ -8,8 +8,16 @@ import { forceRemovalAnnotation, inUseFinalizer } from '../../../../src/api/name
 import { listCephDisksAndMonitorsOn } from '../../../../src/api/storage/ceph.ts';
 import type { CephDeps } from '../../../../src/reconcilers/ceph/ceph-view.ts';
 import { diskFinalizer, diskReady } from '../../../../src/reconcilers/ceph/disk.ts';
-import { healthyConditionStep, readyConditionStep, redundantConditionStep } from '../../../../src/reconcilers/ceph/health.ts';
-import { teardownStep, createCephKeysStep, listDeletionBlockers } from '../../../../src/reconcilers/ceph/life.ts';
+import {
+  healthyConditionStep,
+  readyConditionStep,
+  redundantConditionStep,
+} from '../../../../src/reconcilers/ceph/health.ts';
+import {
+  teardownStep,
+  createCephKeysStep,
+  listDeletionBlockers,
+} from '../../../../src/reconcilers/ceph/life.ts';
 import { chooseMonitorsStep } from '../../../../src/reconcilers/ceph/monitors.ts';
 import { rollingRestartStep } from '../../../../src/reconcilers/ceph/restarts.ts';
 import {
@@ -80,7 +88,11 @@ describe('reconcilers/ceph: monitors', () => {
           ? undefined
           : { by: 'a', monitors: seats.map(({ name }) => name), quorum: split(quorum) };
       const draft = buildCeph({ status: { keeper: 'a', monitors: seats, report } });
-      await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => split(all).map((word) => member(word)) }));
+      await runStep(
+        chooseMonitorsStep,
+        draft,
+        depsOf({ listMembers: () => split(all).map((word) => member(word)) }),
+      );
       assert.deepEqual(
         draft.status.monitors?.map(({ name }) => name),
         split(want),
@@ -105,7 +117,7 @@ describe('reconcilers/ceph: monitors', () => {
     assert.deepEqual([draft.status.monitors, draft.status.keeper], [[seat], undefined]);
   });
 
-  it('wait until Ceph has let the last one go, and its member has removed its data', async () => {
+  it('are not added until Ceph has dropped the last removed monitor, and its member has deleted its data', async () => {
     for (const [counted, ceph] of [
       [['a', 'b'], {}],
       [['a'], { monitor: 'b' }],
@@ -113,7 +125,11 @@ describe('reconcilers/ceph: monitors', () => {
       const draft = buildCeph({
         status: { keeper: 'a', monitors: [seat], report: { by: 'a', monitors: [...counted], quorum: ['a'] } },
       });
-      await runStep(chooseMonitorsStep, draft, depsOf({ listMembers: () => [member('a'), member('b', ceph)] }));
+      await runStep(
+        chooseMonitorsStep,
+        draft,
+        depsOf({ listMembers: () => [member('a'), member('b', ceph)] }),
+      );
       assert.deepEqual(draft.status.monitors, [seat]);
       assert.deepEqual(listCephDisksAndMonitorsOn('b', draft, []), counted.length === 2 ? ['monitor b'] : []);
     }
@@ -233,7 +249,7 @@ describe('reconcilers/ceph: a disk', () => {
     [gone, member('a'), /Preparing/],
     [statusOf({ osds: [{ id: 0, uid: 'a1', state: 'Down' }] }), member('a'), /Down/],
   ] as const)
-    it(`says ${want.source}`, async () => {
+    it(`reports a status that matches ${want.source}`, async () => {
       assert.match(await runStep(diskReady, buildCephDisk('a1'), deps(status, holder)), want);
     });
 
@@ -273,7 +289,7 @@ describe('reconcilers/ceph: a disk', () => {
     });
 });
 
-describe('reconcilers/ceph: its end', () => {
+describe('reconcilers/ceph: teardown of the Ceph cluster', () => {
   const deleted = buildCephDisk('a1', { deletionTimestamp });
   for (const [what, pools, disks, want] of [
     ['waits for a pool', ['remote'], [deleted], undefined],
@@ -286,7 +302,10 @@ describe('reconcilers/ceph: its end', () => {
         depsOf({ getCluster: () => draft, listPools: () => pools, listDisks: () => disks }),
       );
       const resets: string[] = [];
-      await runStep(teardownStep, draft, { ...use, resetPools: () => Promise.resolve(void resets.push('pools')) });
+      await runStep(teardownStep, draft, {
+        ...use,
+        resetPools: () => Promise.resolve(void resets.push('pools')),
+      });
       assert.deepEqual(resets, want ? ['pools'] : []);
       const secret = { isThere: true };
       const set = (isThere: boolean) => () => Promise.resolve(void (secret.isThere = isThere));

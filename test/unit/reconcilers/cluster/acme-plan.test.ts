@@ -68,7 +68,7 @@ describe('reconcilers/cluster/acme-plan', () => {
     });
   }
 
-  it('fails five times in the first hour, and then at least four times a day', () => {
+  it('attempts a failing order five times in the first hour, and then at least four times a day', () => {
     const minutes: number[] = [];
     for (let at = world; minutes.length < 10;) {
       const plan = planAcme(at);
@@ -85,7 +85,7 @@ describe('reconcilers/cluster/acme-plan', () => {
     [2, 2],
     [9_999, 7],
   ] as const) {
-    it(`pauses ${wantDays} days where its own pause is one and the authority asks for ${askedDays}`, () => {
+    it(`waits ${wantDays} days if its own backoff is one day and the CA asks for ${askedDays} days`, () => {
       const failure = { problem: 'too many', retryAfterMs: askedDays * dayMs };
       const { status, conditionText } = reportFailure(
         { ...waiting, expiresAt: 'soon' },

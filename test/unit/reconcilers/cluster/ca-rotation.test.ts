@@ -199,7 +199,7 @@ describe('reconcilers/cluster/ca-rotation', () => {
     }
   });
 
-  it('never leaves a member that is online behind, and comes to its end once all are back', () => {
+  it('never advances without every online member, and completes once all members are online', () => {
     const steps = ['Trusted', 'Signing', 'Ended', 'Returning', 'Canceled'] as const;
     const said = fc.constantFrom(...steps, '-' as const);
     const anyMember = fc.record({ said, isOff: fc.boolean() });

@@ -102,7 +102,7 @@ describe('reconcilers/cluster/feature-level', () => {
   for (const [name, given, want] of table)
     it(name, async () => assert.equal((await reconcile(given)).featureLevel, want));
 
-  it('reports the end of the hold, and what waits for it', async () => {
+  it('reports when the post-upgrade hold ends, and what is blocked until then', async () => {
     assert.partialDeepStrictEqual((await reconcile(held)).upgradeHold, {
       level: 6,
       until: '2026-01-08T00:00:00Z',

@@ -36,7 +36,11 @@ describe('reconcilers/cluster/membership', () => {
   for (const { name, nodes: known, want } of cases) {
     it(name, async () => {
       const cluster = buildCluster();
-      await runStep(membershipStatusStep, cluster, { clusterId: 'c-1', memberCount: () => 4, nodes: () => known });
+      await runStep(membershipStatusStep, cluster, {
+        clusterId: 'c-1',
+        memberCount: () => 4,
+        nodes: () => known,
+      });
       assert.deepEqual(cluster.status, want);
     });
   }

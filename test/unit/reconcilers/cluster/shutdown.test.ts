@@ -54,7 +54,7 @@ describe('a shutdown of the cluster', () => {
   }
   const instances = [instance('db', 2), instance('app', 1), instance('theirs', 5, {}, 'other')];
 
-  it('stops the lowest priority of each namespace first, and holds what has not started', () => {
+  it("stops each namespace's lowest-priority instances first, and blocks pending starts", () => {
     const waiting = instance('waiting', 9, { pid: undefined });
     assert.equal(
       plan('StoppingInstances', { instances: [...instances, waiting] }).hold,
@@ -91,7 +91,7 @@ describe('a shutdown of the cluster', () => {
     assert.deepEqual(plan('ClosingPools', { members: [member('a', offline)] }).members, []);
   });
 
-  it('gives up the order after half of the time, and the instances after all of it', () => {
+  it('abandons the stop order after half of the timeout, and stops waiting for instances at the timeout', () => {
     assert.equal(plan('StoppingInstances', { instances, nowMs: 300_000 }).hold, 'db,app,theirs');
     const stuck = [instance('db', 2, { heldForShutdown: true })];
     assert.equal(plan('StoppingInstances', { instances: stuck, nowMs: 599_000 }).state, 'StoppingInstances');

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
-import { chooseProbeAddresses, type ProbedRemoteMember } from '../../../../src/reconcilers/clusterlink/choose-probe-addresses.ts';
+import {
+  chooseProbeAddresses,
+  type ProbedRemoteMember,
+} from '../../../../src/reconcilers/clusterlink/choose-probe-addresses.ts';
 
-const active = (address: string, ...told: string[]): ProbedRemoteMember => ({ address, state: 'Active', told });
+const active = (address: string, ...told: string[]): ProbedRemoteMember => ({
+  address,
+  state: 'Active',
+  told,
+});
 const silent = (address: string): ProbedRemoteMember => ({ address, state: 'Unreachable' });
 
 describe('reconcilers/clusterlink/choose-probe-addresses', () => {

@@ -29,7 +29,7 @@ describe('reconcilers/clusterlink/link-status', () => {
     [asked('Unreachable'), 'active False Unreachable 0/1 Warning 3000'],
   ];
   for (const [finding, want] of cases) {
-    it(`says ${want}`, () => {
+    it(`reports the link status ${want}`, () => {
       const { status, news, recheckMs } = describeLink(link, finding, 0);
       const [ready] = status.conditions ?? [];
       const said = [

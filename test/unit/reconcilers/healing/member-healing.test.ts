@@ -74,7 +74,7 @@ describe('reconcilers/healing/member-healing', () => {
     });
   }
 
-  it("adds the watchdog's timeout to the bound", () => {
+  it("adds the watchdog's timeout to the maximum failover time", () => {
     const both = [undefined, '/dev/watchdog'].map((watchdog) => buildMember('a', { spec: { watchdog } }));
     assert.deepEqual(
       both.map((member) => evaluateMemberHealing(member, usual)?.boundSeconds),

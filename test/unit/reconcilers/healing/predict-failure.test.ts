@@ -59,7 +59,7 @@ describe('reconcilers/healing/predict-failure', () => {
     ['A B C D E-', false],
     ['A B C D- E-', true],
   ] as const) {
-    it(`a fails among ${members}: the quorum ${isLost ? 'is lost, and nothing is healed' : 'holds'}`, () => {
+    it(`if member "a" of ${members} fails, the quorum ${isLost ? 'is lost, and nothing is healed' : 'holds'}`, () => {
       const { quorumProblem, fates } = predictFailure(['a'], buildDeps(members, [buildHealable('web')]));
       assert.deepEqual(
         [quorumProblem !== undefined, fates.get('default/web')?.action],

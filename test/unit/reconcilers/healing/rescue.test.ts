@@ -35,7 +35,7 @@ describe('reconcilers/healing/rescue', () => {
     });
   }
 
-  it('remembers of all earlier disks that they may be newer, also after another healing', () => {
+  it('records that disks of earlier epochs may hold newer data, also after a second failover', () => {
     const web = buildInstance('web', { status: { member: 'b', epoch: 2 } });
     reassignForHealing(web, { member: 'c', disk: 'Standby' }, 0);
     reassignForHealing(web, { member: 'd', disk: 'Source' }, 0);
@@ -51,10 +51,13 @@ describe('reconcilers/healing/rescue', () => {
     const web = buildInstance('web', { status: { member: 'a', standby } });
     const rescue = findHealingTarget(web, { status: 'True', reason: 'HasStandby', message: '' }, findPlace);
     if (rescue.kind === 'found') reassignForHealing(web, rescue, 0);
-    assert.deepEqual([web.status.member, web.status.standby?.pool, findPromotedStandbyCopy(web)], ['c', 'old', copy]);
+    assert.deepEqual(
+      [web.status.member, web.status.standby?.pool, findPromotedStandbyCopy(web)],
+      ['c', 'old', copy],
+    );
   });
 
-  it('makes the spare its disk again when it goes back from a move out of a shared pool', () => {
+  it('reuses the disk left in a shared pool when an instance falls back from a move out of that pool', () => {
     const move = { from: 'c', to: 'a', reason: 'Requested', phase: 'Starting', pool: 'local' } as const;
     const web = buildInstance('web', {
       status: { member: 'a', move, spareDisk: { member: 'c', pool: 'common' } },

@@ -97,7 +97,7 @@ describe('reconcilers/healing/standby', () => {
       'b,,1,NoCopy',
     ],
   ];
-  it('is neither fresh nor enough for mustSurvive without a volume of a shared pool', () => {
+  it('treats a standby copy that lacks a shared-pool volume as incomplete and insufficient for mustSurvive', () => {
     const copy = { serial: 4, at: formatTimestamp(nowMs), capture: { missingVolumes: ['data'] } };
     const object = buildInstance('db', {
       spec: { standby: { everySeconds: 60 } },
@@ -105,7 +105,10 @@ describe('reconcilers/healing/standby', () => {
     });
     assert.equal(describeStandby(object, undefined, { nowMs, volumes: [] })?.reason, 'Incomplete');
     const fate = { name: 'default/db', action: 'Heal', disk: 'Standby', message: 'why' } as const;
-    assert.equal(findSurvivalProblem({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }), 'why');
+    assert.equal(
+      findSurvivalProblem({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }),
+      'why',
+    );
   });
 
   for (const [name, desired, status, want, more] of cases) {

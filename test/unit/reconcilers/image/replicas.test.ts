@@ -118,7 +118,7 @@ describe('reconcilers/image/replicas', () => {
       assert.equal(image.status.wantedMembers?.includes('a'), isKept);
     });
 
-  it('chooses the same members again, and others for another image', async () => {
+  it('chooses members deterministically, and different members for a different image', async () => {
     const deps = {
       listOnlineMembers: () => all,
       hasMember: () => true,

@@ -54,14 +54,16 @@ describe('reconcilers/instance/deletion', () => {
     });
   }
 
-  it('waits for the source of a move, as long as that is a member', async () => {
+  it('waits for the source member of a move, unless it has left the cluster', async () => {
     const offline = buildMember('a', {
       status: { conditions: [buildCondition('Online', { status: 'False' })] },
     });
     const move = { from: 'a', to: 'b', reason: 'Requested', phase: 'Starting' } as const;
     const instance = buildInstance('web', { status: { member: 'b', move } });
     const run = (source?: Member) =>
-      runStep(deletionStatusStep, instance, { getMember: (name) => (name === 'a' ? source : buildMember(name)) });
+      runStep(deletionStatusStep, instance, {
+        getMember: (name) => (name === 'a' ? source : buildMember(name)),
+      });
     assert.match(await run(offline), /member a is offline/);
     assert.deepEqual(instance.status.move, move);
     await run();
@@ -69,7 +71,7 @@ describe('reconcilers/instance/deletion', () => {
   });
 });
 
-describe('reconcilers/instance/deletion: when it is told', () => {
+describe('reconcilers/instance/deletion: when a pending deletion is reported', () => {
   const deletionTimestamp = '2026-01-01T00:00:00Z';
   for (const [name, ageMs, want] of [
     ['later when it has just begun', 400, 1_100],

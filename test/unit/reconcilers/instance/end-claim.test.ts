@@ -31,7 +31,7 @@ describe('reconcilers/instance/end-claim', () => {
     assert.deepEqual(claims, [overwrite, undefined, undefined, undefined]);
   });
 
-  it('keeps an instance stopped for as long as a restore that has ended halfway exists', () => {
+  it('keeps an instance stopped while a partially completed restore exists', () => {
     const claim = { ...overwrite, keepsStopped: true, deadline: past };
     const ends = [end({ claim }, 'Failed'), end({ claim }, 'Failed', true), end({ claim })];
     assert.deepEqual(
@@ -51,7 +51,7 @@ describe('reconcilers/instance/end-claim', () => {
     assert.equal(end({ move: { ...copying, phase: 'Starting' }, claim }).lastMove, undefined);
   });
 
-  it('fails an attempt of an evacuation that has waited too long, and names the holder', () => {
+  it('fails an evacuation attempt that has waited too long, and names the operation that holds the claim', () => {
     const waited = end(
       { move: { ...queued, message: 'waiting for BackupRestore r' }, claim: overwrite },
       'Running',

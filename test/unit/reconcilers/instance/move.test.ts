@@ -189,7 +189,7 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(draft.status.runLease, { epoch: 2, unclaimed: true });
   });
 
-  it('moves a VM live with raw disks in a shared pool, and names a volume that is none', async () => {
+  it('moves a VM with raw disks in a shared pool live, and reports a volume that is not a raw disk', async () => {
     const run = async (rawDisk: boolean) => {
       const draft = build('b', { state: 'Running', sharedPool: 'common', rawDisk: true });
       draft.spec.migration = { stateful: true };
@@ -246,8 +246,11 @@ describe('reconcilers/instance/move', () => {
     ['b', failed(now), /CannotMove: .*full; retrying/],
   ];
   for (const [wanted, status, want] of conditionTexts) {
-    it(`says ${want.source}`, async () => {
-      assert.match(await runStep(withMoveProgress({ run: () => settled }), build(wanted, status), deps), want);
+    it(`reports a move status that matches ${want.source}`, async () => {
+      assert.match(
+        await runStep(withMoveProgress({ run: () => settled }), build(wanted, status), deps),
+        want,
+      );
     });
   }
 
@@ -283,7 +286,7 @@ describe('reconcilers/instance/move', () => {
     assert.equal(await run('stop', { state: 'Stopped' }), 'Stopping');
   });
 
-  it('moves into a group that is new in its spec, and not when its member leaves one', async () => {
+  it('moves an instance when its spec names a new cluster group, but not when its member leaves the group', async () => {
     const run = async (status: InstanceStatus, clusterGroup = 'far') => {
       const draft = build(undefined, status);
       draft.spec.placement = { clusterGroup };

@@ -71,7 +71,7 @@ describe('reconcilers/instance/placement', () => {
     });
   }
 
-  it('places nothing new while a member has not reported its strays, unless told to', async () => {
+  it('places no new instance until every member has reported its orphaned instances, unless overridden', async () => {
     const { world, run } = start();
     const put = (annotations = {}): void => {
       const member = buildHost('c');
@@ -86,7 +86,7 @@ describe('reconcilers/instance/placement', () => {
     assert.match((await run({})).outcome, /^settled/);
   });
 
-  it('counts a decision from the moment that it is made, until it is taken back or its instance is gone', async () => {
+  it('counts a placement immediately, until it is withdrawn or its instance is deleted', async () => {
     const { world, run } = start();
     const place = async (name: string) =>
       (await run({ name, spec: { resources: { memory: '5Gi' } } })).status.member;

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Instance, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
-import { planRename, renameSnapshot, placeRenameTargetStep } from '../../../../src/reconcilers/instance/rename.ts';
+import {
+  planRename,
+  renameSnapshot,
+  placeRenameTargetStep,
+} from '../../../../src/reconcilers/instance/rename.ts';
 import { ownerAndFinalizerStep } from '../../../../src/reconcilers/snapshot/held.ts';
 import { followMovedSourceStep } from '../../../../src/reconcilers/snapshot/placement.ts';
 import { buildCondition, buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
@@ -113,7 +117,7 @@ describe('reconcilers/instance/rename', () => {
     assert.deepEqual([draft.metadata.finalizers?.length, draft.status], [1, { member: 'b' }]);
   });
 
-  it('has a snapshot follow its own instance, and no other of that name', async () => {
+  it('reassigns a snapshot to its own renamed instance, and not to another instance with the same name', async () => {
     for (const [uid, want] of [
       ['old', 'b'],
       ['later', 'a'],

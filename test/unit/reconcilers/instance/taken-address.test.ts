@@ -52,7 +52,7 @@ describe('reconcilers/instance/taken-address', () => {
     });
   }
 
-  it('a holder that is refused another address keeps its own from an older one', () => {
+  it('lets an instance keep its address against an older claimant, even if another address is refused to it', () => {
     const holder = refused(build(2, 2));
     holder.status = { ...holder.status, heldAddresses: ['lan/10.0.0.5'] };
     const holders = { ...nobody, claimantsOf: () => [build(1, 1)] };
@@ -73,7 +73,7 @@ describe('reconcilers/instance/taken-address', () => {
       undefined,
     ],
   ] as const)
-    it(`a lease of the address ${name}`, () => {
+    it(`evaluates an address conflict in which a DHCP lease ${name}`, () => {
       assert.equal(
         findTakenAddress(instance, [wanted], { ...nobody, assigneesOf: () => [leasing(2)] }),
         want,

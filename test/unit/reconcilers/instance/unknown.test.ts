@@ -23,7 +23,7 @@ describe('reconcilers/instance/unknown', () => {
     });
   }
 
-  it('leaves alone one that is on no member', () => {
+  it('does not change an instance that is not placed on a member', () => {
     assert.equal(
       showsStaleState(buildInstance('web'), () => offline),
       false,

@@ -118,12 +118,12 @@ const rolledBack = 'RolledBack, old:old old:old old:old, 0 snapshots';
 const allChanged = 'new:old+new new:old+new new:old+new';
 
 describe('reconcilers/instanceset, in place', () => {
-  it('updates every replica, whichever pass the leader dies in', () => {
+  it('updates every replica, in whichever reconcile the leader dies', () => {
     for (let crashAt = 0; crashAt < 15; crashAt += 1)
       assert.equal(new World().run(20, crashAt).describe(), `Ready, ${allChanged}, 0 snapshots`);
   });
 
-  it('puts back every disk and spec, whichever pass the leader dies in', () => {
+  it('rolls back every disk and spec, in whichever reconcile the leader dies', () => {
     for (let crashAt = 0; crashAt < 35; crashAt += 1)
       assert.equal(breakLast().run(40, crashAt).describe(), rolledBack);
   });
@@ -172,7 +172,7 @@ describe('reconcilers/instanceset, in place', () => {
     assert.equal(world.run(20).describe(), `Ready, ${'old:old+new+old '.repeat(3).trim()}, 0 snapshots`);
   });
 
-  it('returns to the first template when a second one joins and fails too', () => {
+  it('rolls back to the original template if a second update arrives during the rollout and fails too', () => {
     const world = breakLast().run(12);
     world.set.spec.template = { spec: { image: 'busybox', config: { 'user.release': 'newer' } } };
     world.findTrouble = (name, release) => (name === 'web-0' && release !== 'old' ? 'NotReady' : undefined);

@@ -30,7 +30,7 @@ function summarize(set: InstanceSet, given: string): string {
     .join(', ');
 }
 
-describe('reconcilers/instanceset/plan-replicas, of three', () => {
+describe('reconcilers/instanceset/plan-replicas, with three replicas', () => {
   for (const [name, set, given, want] of [
     ['has nothing to do', buildSet(), '0 1 2', ''],
     ['scales', buildSet(), '1 2x 3 4x', 'create 0 2, remove 3'],

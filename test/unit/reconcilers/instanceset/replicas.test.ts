@@ -35,7 +35,7 @@ const restart = { restartedAt: 'now' };
 const stopped =
   'blocked: ReplicaStopped: web-2 is stopped or frozen, and counts as unavailable; run "muster start web-2"';
 
-describe('reconcilers/instanceset/replicas, of three', () => {
+describe('reconcilers/instanceset/replicas, with three replicas', () => {
   for (const [name, spec, given, ...want] of [
     ['is idle', {}, '0 1 2', '', 'settled'],
     ['fills gaps at once', {}, '1', '+0 +2', 'waiting: Scaling: has 1 of 3 desired instances'],
@@ -103,7 +103,7 @@ describe('reconcilers/instanceset/replicas, of three', () => {
     it(name, async () => assert.deepEqual((await run(given, spec)).result, want));
   }
 
-  it('does not count a stopped one as ready', async () => {
+  it('does not count a stopped replica as ready', async () => {
     assert.partialDeepStrictEqual((await run('0 1! 2z')).status, { replicas: 3, readyReplicas: 1 });
   });
 
@@ -141,22 +141,22 @@ describe('reconcilers/instanceset/plan-step: revisions', () => {
 
   it('renumbers a template that is used again', () =>
     assert.deepEqual(record(['a', 'b', 'b', 'a'], 10), [1, 3, 4]));
-  it('keeps the stable one beyond the limit', () =>
+  it('keeps the stable revision beyond the history limit', () =>
     assert.deepEqual(record(['a', 'b', 'c', 'd'], 1), [1, 4, 5]));
-  it('keeps fewer large ones', () => {
+  it('keeps fewer revisions if they are large', () => {
     const large = ['a', 'b', 'c', 'd', 'e'].map((letter) => letter.repeat(100_000));
     assert.deepEqual(record(large, 10), [1, 4, 5, 6]);
   });
 });
 
-describe('reconcilers/instanceset/replicas, beside others', () => {
+describe('reconcilers/instanceset/replicas, interacting with other controllers', () => {
   const moving = { move: { to: 'b', reason: 'Evacuation', phase: 'Copying' }, member: 'a' } as const;
   const withLast = (given: string, status: object) => () =>
     buildReplicas(given).map((one, index) =>
       index === 2 ? { ...one, status: { ...one.status, ...status } } : one,
     );
 
-  it('replaces neither a claimed replica nor, within maxUnavailable, another one', async () => {
+  it('does not replace a replica that is being moved, and counts it towards maxUnavailable', async () => {
     const { result } = await run('', {}, { listOwned: withLast('0o 1o 2o', moving) });
     assert.deepEqual(result, ['', 'waiting: Waiting: web-2: waiting for the evacuation of member a']);
   });
@@ -179,7 +179,7 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
     assert.equal(result[0], '');
   });
 
-  it('adopts the orphans within its size, and no others', async () => {
+  it('adopts only orphaned replicas whose ordinals are within the replica count', async () => {
     const orphans = buildReplicas('1 3').map((one) => ({
       ...one,
       metadata: { ...one.metadata, ownerReferences: [] },

@@ -151,7 +151,7 @@ describe('reconcilers/maintenance/plan-member', () => {
     assert.deepEqual(entry?.change?.evacuation, { from: 'c', evictedFrom: undefined, epoch: 2, attempts: 1 });
   });
 
-  it('begins moves for a namespace while those of another have all turns', () => {
+  it("starts moves for a namespace while another namespace's moves occupy all slots", () => {
     const slow = Array.from({ length: 8 }, (_, number) =>
       buildRunning(`slow-${number}`, { status: { move: copying } }),
     );
@@ -194,7 +194,7 @@ describe('reconcilers/maintenance/plan-member', () => {
   }
 });
 
-describe('reconcilers/maintenance/return: what is taken back', () => {
+describe('reconcilers/maintenance/return: which evacuation state is cleared when a member is restored', () => {
   const bare = { evacuation: { from: 'a', evictedFrom: [] } };
   const conditions = [buildCondition('Running', { reason: 'Evacuated' })];
   const cases: readonly Case<object | undefined>[] = [

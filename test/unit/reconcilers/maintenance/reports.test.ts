@@ -4,7 +4,11 @@ import type { Member } from '../../../../src/api/generated/member.ts';
 import { allowedDisruptionsStep } from '../../../../src/reconcilers/disruptionbudget/allowance.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
-import { computeReviewPlanStep, expiry, type ReviewDeps } from '../../../../src/reconcilers/maintenance/review.ts';
+import {
+  computeReviewPlanStep,
+  expiry,
+  type ReviewDeps,
+} from '../../../../src/reconcilers/maintenance/review.ts';
 import { describeMaintenance, evacuationProgress } from '../../../../src/reconcilers/member/evacuation.ts';
 import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
 import {
@@ -65,7 +69,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     [{ action: 'Fail', member: 'a' }, 'settled: quorum is lost; instances healed: 0, down: 1', [undefined]],
     [{ action: 'Rebalance' }, 'settled: a has a load of 10%, c of 0%; rebalancing is off', []],
   ] as const) {
-    it(`a review: ${Object.values(spec).join(' ')}`, async () => {
+    it(`computes the target members for a maintenance review of ${Object.values(spec).join(' ')}`, async () => {
       const review = buildReview(spec);
       assert.equal(await runStep(computeReviewPlanStep, review, deps), outcome);
       assert.deepEqual(
@@ -75,7 +79,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     });
   }
 
-  it('a review of a removal names all that would be lost', async () => {
+  it("a review of a member's removal lists everything that would be lost", async () => {
     const review = buildReview({ action: 'Remove', member: 'a' });
     await runStep(computeReviewPlanStep, review, deps);
     assert.deepEqual(review.status.counts, { Delete: 1 });
@@ -85,7 +89,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     ]);
   });
 
-  it('a review is answered once, and goes after ten minutes', async () => {
+  it('a maintenance review is answered once, and deleted after ten minutes', async () => {
     const status = { conditions: [buildCondition('Ready', { message: 'then' })] };
     const review = { ...buildReview({ action: 'Rebalance' }), status };
     assert.equal(await runStep(computeReviewPlanStep, review, deps), 'settled: then');
@@ -108,7 +112,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     });
   }
 
-  it('a budget says whether it is spent', async () => {
+  it('a disruption budget reports whether it is exhausted', async () => {
     assert.equal(
       await runStep(allowedDisruptionsStep, buildBudget({ maxUnavailable: 1 }), deps),
       'settled: 1 of 1 are available',

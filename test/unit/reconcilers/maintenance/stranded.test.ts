@@ -21,7 +21,7 @@ function plan(instance: Instance, status: StorageVolumeStatus = {}, deps = {}): 
 }
 
 describe('reconcilers/maintenance/stranded', () => {
-  it('moves the volume to where its user fits, and keeps a target that it has', () => {
+  it('moves a volume to a member where its instance fits, and keeps an already chosen target', () => {
     assert.equal(plan(user), 'underWay Move b (moving volume data to b)');
     assert.equal(plan(user, { move: { to: 'c' } }), 'underWay Move c (moving volume data to c)');
   });

@@ -3,7 +3,7 @@ import { instanceCount } from '../../../../src/reconcilers/member/instance-count
 import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/member/instance-count', () => {
-  it('shows how many instances the member has, none included', async () => {
+  it("reports the member's instance count, including zero", async () => {
     const counts = new Map([['a', 3]]);
     const shown = ['a', 'b'].map(async (name) => {
       const draft = buildMember(name);

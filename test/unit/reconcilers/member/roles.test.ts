@@ -222,7 +222,7 @@ describe('reconcilers/member/roles', () => {
     .map(withLeaderAndQuorum);
   const targets = fc.record({ maxVoters: fc.constantFrom(3, 5, 7), maxStandby: fc.nat(5) });
 
-  it('settles with at most the wanted roles, a quorum at each step, whatever it starts from', () => {
+  it('converges from any state to at most the desired Raft roles, with a quorum at each step', () => {
     fc.assert(
       fc.property(world, targets, (holders, wanted) => {
         const { end } = settle(holders, wanted);

@@ -35,7 +35,7 @@ describe('reconcilers/network/allocation', () => {
     );
   });
 
-  it('avoids what other networks have or ask for, and where the members live', async () => {
+  it('avoids subnets that other networks use or request, and subnets that contain member addresses', async () => {
     const chosen = [
       buildNetwork('dmz', { status: { ipv4Address: first } }),
       buildNetwork('dmz', { spec: { ipv4: { address: first } } }),
@@ -50,7 +50,7 @@ describe('reconcilers/network/allocation', () => {
     assert.notEqual(network.status.ipv4Address, first);
   });
 
-  it('takes addresses as they are given, and follows them', async () => {
+  it('uses the addresses given in the spec, and follows changes to them', async () => {
     const network = buildNetwork('lan', {
       spec: { ipv4: { address: '192.168.7.1/24' }, ipv6: { address: 'fd00:7::1/64' } },
       status: { ipv4Address: '10.1.2.1/24' },
@@ -58,7 +58,7 @@ describe('reconcilers/network/allocation', () => {
     assert.equal(await allocate(network), 'settled: 192.168.7.1/24, fd00:7::1/64');
   });
 
-  it('takes no subnet in which a member lives, and keeps the one that it had', async () => {
+  it("refuses a subnet that contains a member's address, and keeps the previous subnet", async () => {
     const network = buildNetwork('lan', {
       spec: { ipv4: { address: '192.168.7.1/24' } },
       status: { ipv4Address: '10.1.2.1/24' },
@@ -81,12 +81,12 @@ describe('reconcilers/network/allocation', () => {
     [{ ipv4: { address, dhcpRanges: ['10.7.0.0-10.7.0.255'] } }, /^settled/],
   ];
   for (const [spec, wanted] of fits) {
-    it(`says ${String(wanted)} to ${JSON.stringify(spec)}`, async () => {
+    it(`returns ${String(wanted)} for the spec ${JSON.stringify(spec)}`, async () => {
       assert.match(await allocate(buildNetwork('lan', { spec })), wanted);
     });
   }
 
-  it('takes no IPv6 subnet in which a member lives', async () => {
+  it("refuses an IPv6 subnet that contains a member's address", async () => {
     const network = buildNetwork('lan', { spec: { ipv6: { address: '2001:db8::1/64' } } });
     assert.match(
       await allocate(network, [], [], ['2001:db8::20']),
@@ -94,7 +94,7 @@ describe('reconcilers/network/allocation', () => {
     );
   });
 
-  describe('of networks that want the same', () => {
+  describe('networks that request overlapping subnets', () => {
     const has = (subnet: string) => ({
       spec: { ipv4: { address: subnet } },
       status: { ipv4Address: subnet },
@@ -214,7 +214,7 @@ describe('reconcilers/network/allocation', () => {
     assert.equal(network.status.ipv4Address, undefined);
   });
 
-  it('reports when nothing is free', async () => {
+  it('reports that no subnet is free', async () => {
     const want = 'blocked: NoFreeSubnet: no subnet of 10.0.0.0/8 is free; set one in spec.ipv4.address';
     assert.equal(await allocate(buildNetwork('lan'), [], ['10.0.0.0/8']), want);
   });

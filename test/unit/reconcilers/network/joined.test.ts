@@ -14,7 +14,11 @@ const b = at('b', '10.20.9.4');
 const c = at('c', '10.21.3.7');
 const build = (spec: Partial<Network['spec']> = {}, ipv4Address = '10.9.0.1/24', name = 'lan') =>
   buildNetwork(name, { uid: 'u', spec: { bridge: { mode: 'vxlan' }, ...spec }, status: { ipv4Address } });
-const join = (network: ReturnType<typeof build>, members: readonly Member[], claims = new AllocationRegistry()) =>
+const join = (
+  network: ReturnType<typeof build>,
+  members: readonly Member[],
+  claims = new AllocationRegistry(),
+) =>
   runStep(tunnelMeshStep, network, { claims, listMembers: () => members, listInstanceAddresses: () => [] });
 const addressesOf = ({ status }: Network) =>
   status?.nodes?.map(({ name, ipv4Address }) => `${name} ${ipv4Address ?? ''}`);
@@ -40,7 +44,7 @@ describe('reconcilers/network/joined', () => {
     assert.deepEqual(addressesOf(network), ['a 10.9.0.253', 'b 10.9.0.251']);
   });
 
-  it('gives each member of a fan the first address of its block, and another where two have one block', async () => {
+  it('gives each member of a fan network the first address of its block, or another if two share a block', async () => {
     const network = build({ bridge: { mode: 'fan' } }, '240.0.0.1/8');
     await join(network, [a, b, c]);
     assert.deepEqual(addressesOf(network), ['a 240.3.7.1', 'b 240.9.4.1', 'c 240.255.255.254']);

@@ -3,7 +3,11 @@ import type { InstanceDeviceNic } from '../../../../src/api/generated/instance.t
 import type { NetworkPort } from '../../../../src/api/generated/network-port.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { AllocationRegistry, claimsOfNetwork, claimsOfPort } from '../../../../src/reconcilers/network/claims.ts';
+import {
+  AllocationRegistry,
+  claimsOfNetwork,
+  claimsOfPort,
+} from '../../../../src/reconcilers/network/claims.ts';
 import { portAllocation } from '../../../../src/reconcilers/network/port-allocation.ts';
 import { listDesiredPorts } from '../../../../src/reconcilers/network/desired-ports.ts';
 import { buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
@@ -75,7 +79,7 @@ describe('reconcilers/network/desired-ports', () => {
 });
 
 describe('reconcilers/network/port-allocation', () => {
-  it('gives out each address once, before any write is seen, and then says that none is left', async () => {
+  it('allocates each address once, even before the cache shows the writes, and then reports exhaustion', async () => {
     const { allocate, build, claims } = openWorld();
     const ports = ['a', 'b', 'c', 'd'].map((name) => build(name));
     for (const port of ports) await allocate(port);
@@ -139,7 +143,7 @@ describe('reconcilers/network/port-allocation', () => {
     assert.equal(port.status.ipv4Address, '10.9.0.3');
   });
 
-  it('separates two ports that were stored with the same address', async () => {
+  it('resolves a conflict between two ports that were stored with the same address', async () => {
     const { allocate, build, claims } = openWorld();
     const ports = ['a', 'b'].map((name) => ({ ...build(name), status: { ipv4Address: '10.9.0.2' } }));
     for (const port of ports) claims.set(`default/${port.metadata.name}`, claimsOfPort(port));
@@ -150,7 +154,7 @@ describe('reconcilers/network/port-allocation', () => {
     );
   });
 
-  it('leaves an instance the address that it is seen with, if that is free', async () => {
+  it('allocates an instance the address that it already uses, if that address is free', async () => {
     const { allocate, build } = openWorld(buildFabric({}, '10.9.0.1/16'));
     assert.match(await allocate(build('a'), ['fe80::1', '10.9.0.1', '10.9.7.7']), /10\.9\.7\.7,/);
     assert.doesNotMatch(await allocate(build('b'), ['10.9.7.7']), /10\.9\.7\.7,/);

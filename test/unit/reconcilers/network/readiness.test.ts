@@ -39,7 +39,7 @@ describe('reconcilers/network/readiness', () => {
     assert.match(JSON.stringify(outcome), /NoParent.*spec\.parent.*"isStalled":true/);
   });
 
-  it('is explained by the doctor, once for members that say the same, as are sessions of BGP that are down', () => {
+  it('is explained by "muster doctor", which merges identical member errors and lists BGP sessions that are down', () => {
     const bgpPeers = [
       { address: '192.0.2.1', state: 'Established' as const },
       { address: '192.0.2.2', state: 'Failed' as const, message: 'it takes frr' },

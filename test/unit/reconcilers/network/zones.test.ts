@@ -98,7 +98,7 @@ describe('reconcilers/networkzone/published', () => {
     assert.deepEqual(serials, [50, 50, 51, 70]);
   });
 
-  it('names a network that is missing, or has addresses for each member', async () => {
+  it('reports a network that is missing, or whose addresses are local to each member', async () => {
     assert.match(await publish(buildZone('example.org'), 'a', 0, []), /NetworkNotFound/);
     assert.match(await publish(buildZone('example.org'), 'a', 0, [buildNetwork('lan')]), /NetworkNotServed/);
   });

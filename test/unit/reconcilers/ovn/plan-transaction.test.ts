@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { planTransaction, type ExistingManagedRow } from '../../../../src/reconcilers/ovn/plan-transaction.ts';
+import {
+  planTransaction,
+  type ExistingManagedRow,
+} from '../../../../src/reconcilers/ovn/plan-transaction.ts';
 import { buildOvsdbMap, row } from '../../../../src/reconcilers/ovn/rows.ts';
 
 describe('reconcilers/ovn/plan-transaction', () => {
@@ -55,7 +58,7 @@ describe('reconcilers/ovn/plan-transaction', () => {
     ]);
   });
 
-  it('deletes all of an owner that is gone', () => {
+  it('deletes all rows of a deleted owner', () => {
     assert.deepEqual(planTransaction([], [foundPort], {}), [
       { op: 'delete', table: 'Logical_Switch_Port', where: where('P') },
     ]);

@@ -123,7 +123,7 @@ describe('reconcilers/placement: properties', function () {
     });
   });
 
-  it('never does worse with one more member: it keeps its choice, or takes the new one where that is as good', () => {
+  it('keeps its choice when a member is added, or picks the new member if it is at least as good', () => {
     checkEachDecision((scene, placed, guest, chosen) => {
       if (chosen === undefined) return;
       const added = { name: 'added', domain: 'x', isOpen: true } as const;
@@ -163,7 +163,7 @@ describe('reconcilers/placement: properties', function () {
     );
   });
 
-  it('lets priorities count within a namespace, and age between namespaces', () => {
+  it('orders instances by priority within a namespace, and by age between namespaces', () => {
     const waiting = (
       [
         ['a', 'low', 0],
@@ -178,6 +178,11 @@ describe('reconcilers/placement: properties', function () {
         spec: { placement: { priority } },
       }),
     );
-    assert.deepEqual(sortPendingInstances(waiting.toReversed()).map(keyOf), ['a/high', 'b/only', 'a/low', 'a/late']);
+    assert.deepEqual(sortPendingInstances(waiting.toReversed()).map(keyOf), [
+      'a/high',
+      'b/only',
+      'a/low',
+      'a/late',
+    ]);
   });
 });

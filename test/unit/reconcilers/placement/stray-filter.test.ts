@@ -24,7 +24,7 @@ describe('reconcilers/placement/place: strays', () => {
   const toB = { reason: 'move', member: 'b' } as const;
   const failed = { reason: 'Requested', result: 'Failed', endedAt: '2026-01-01T00:00:00Z' } as const;
 
-  it('keeps an evacuation off the member that has a stray of the instance', () => {
+  it('does not evacuate an instance to a member that has an orphaned copy of it', () => {
     assert.equal(decide({ reason: 'evacuation' }), 'c');
     assert.equal(decide({ reason: 'evacuation' }, {}, 'db'), 'b');
   });
@@ -35,7 +35,7 @@ describe('reconcilers/placement/place: strays', () => {
     assert.equal(decide({ reason: 'evacuation' }, { standby: { member: 'c' } }, 'db'), 'b');
   });
 
-  it('refuses a move to that member, and names the stray', () => {
+  it('refuses a move to a member that has an orphaned instance of the same name, and reports why', () => {
     assert.match(decide(toB), /^member b has a stray instance with this name; see "muster stray list"$/);
     assert.match(decide(toB, { lastMove: { ...failed, from: 'a', to: 'b' } }), /has a stray/);
   });

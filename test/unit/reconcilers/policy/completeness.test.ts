@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import type { NetworkACL } from '../../../../src/api/generated/network-acl.ts';
-import { aclReady, addressSetReady, requireNetworkAclsStep } from '../../../../src/reconcilers/policy/completeness.ts';
+import {
+  aclReady,
+  addressSetReady,
+  requireNetworkAclsStep,
+} from '../../../../src/reconcilers/policy/completeness.ts';
 import { buildNetwork, runStep } from '../../../support/build-objects.ts';
 import { buildAcl, buildAddressSet } from '../../../support/policy/cast.ts';
 
@@ -43,7 +47,11 @@ describe('reconcilers/policy/completeness', () => {
   it('keeps a network from being ready while an ACL of it is missing', async () => {
     const deps = { hasAcl: (name: string) => name === 'base' };
     assert.equal(await runStep(requireNetworkAclsStep, buildNetwork('lan'), deps), 'settled');
-    const outcome = await runStep(requireNetworkAclsStep, buildNetwork('lan', { spec: { acls: ['base', 'nope'] } }), deps);
+    const outcome = await runStep(
+      requireNetworkAclsStep,
+      buildNetwork('lan', { spec: { acls: ['base', 'nope'] } }),
+      deps,
+    );
     assert.match(outcome, /NetworkACL nope does not exist in namespace muster-system/);
   });
 });

@@ -186,7 +186,7 @@ describe('reconcilers/policy/targets', () => {
     });
   }
 
-  it('leaves it to members to look up the addresses, and to look at the grant', () => {
+  it('makes members resolve target addresses and check the grant themselves, instead of trusting the status', () => {
     const told = [
       { instance: 'web', address: '10.77.0.21', member: 'n1' },
       { instance: 'rival', address: '10.77.0.21', member: 'n1' },

@@ -15,7 +15,7 @@ const deps = {
 const nothing = { draining: undefined, members: undefined, acknowledged: undefined };
 
 describe('reconcilers/policy/plan-draining', () => {
-  it('gives a removed target the next revision, and keeps that of an earlier one', () => {
+  it('gives a newly removed target the next revision, and keeps the revision of a target removed earlier', () => {
     assert.deepEqual(
       planDraining([target('b')], { targets: [], revision: 4, draining: [entry('a', 4)] }, deps),
       {

@@ -68,7 +68,7 @@ describe('reconcilers/replicator/report', () => {
     );
   });
 
-  it('names the oldest copy only when everything has one', () => {
+  it('reports the time of the oldest copy only once every item has been copied', () => {
     const copies = [build({ copiedAt: at('03:00') }), build({ copiedAt: at('02:00') })];
     assert.deepEqual(
       [findOldestCopy(copies), findOldestCopy([...copies, done]), findOldestCopy([])],

@@ -33,7 +33,7 @@ describe('reconcilers/restriction: cluster groups', () => {
     'healing',
     'rebalance',
   ] satisfies PlacementRequest['reason'][]) {
-    it(`hold for ${reason}, also where a member is named`, () => {
+    it(`restrict placement for the reason ${reason}, even if a member is explicitly targeted`, () => {
       const web = buildInstance('web', reason === 'new' ? {} : { status });
       const chosen = findPlace(web, { reason });
       assert.equal(chosen.kind === 'found' && chosen.member, 'c');
@@ -44,13 +44,13 @@ describe('reconcilers/restriction: cluster groups', () => {
     });
   }
 
-  it('do not hold for another namespace', () => {
+  it('do not restrict another namespace', () => {
     const web = buildInstance('web');
     const other = { ...web, metadata: { ...web.metadata, namespace: 'red' } };
     assert.equal(findPlace(other, { reason: 'new', member: 'b' }).kind, 'found');
   });
 
-  it('heal nothing from a standby copy outside of them, and have a new one made inside', () => {
+  it('prevent failover to a standby copy outside the groups, and cause a new copy to be created inside', () => {
     const copy = { serial: 1, at: '2026-01-01T00:00:00Z' };
     const web = buildInstance('web', {
       spec: { standby: { everySeconds: 60 } },
@@ -79,7 +79,7 @@ describe('reconcilers/restriction/compliance', () => {
     [1, 1, 'violated by Instance i0'],
     [150, 100, 'violated by Instance i0, Instance i1, Instance i10 and 147 more'],
   ] as const) {
-    it(`counts ${count} and lists ${listed}`, async () => {
+    it(`counts ${count} non-compliant instances, and lists ${listed} of them`, async () => {
       const draft = { ...restriction, status: {} as NonNullable<Restriction['status']> };
       const outside = Array.from({ length: count }, (_, i) =>
         buildInstance(`i${i}`, { status: { member: 'a' } }),

@@ -80,7 +80,7 @@ describe('reconcilers/snapshot', () => {
     { name: 'when it never was anywhere', status: {}, kept: 0 },
   ];
   for (const { name, status, kept } of releases) {
-    it(`is ${kept === 0 ? 'let go' : 'held'} ${name}`, async () => {
+    it(`is ${kept === 0 ? 'let go' : 'held'} by its finalizer ${name}`, async () => {
       const deletionTimestamp = '2026-01-01T00:00:00Z';
       const draft = build({ deletionTimestamp, finalizers: ['muster.dev/snapshot'] }, status);
       await ownerAndFinalizerStep.run(draft, { ...find({}), hasMember: (member) => member === 'a' }, signal);

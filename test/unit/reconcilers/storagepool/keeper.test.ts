@@ -24,7 +24,7 @@ describe('reconcilers/storagepool/keeper', () => {
     });
   }
 
-  it('lets no deletion wait for a member that is away', async () => {
+  it('reassigns the cleanup of a deleted shared pool if the responsible member is offline', async () => {
     const status = {
       keeper: 'off',
       members: createdOn('off', 'b'),

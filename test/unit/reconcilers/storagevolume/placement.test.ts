@@ -162,7 +162,7 @@ describe('reconcilers/storagevolume/placement', () => {
     });
   }
 
-  it('is held until its member has removed it, or is gone for good', async () => {
+  it("keeps a volume's finalizer until its member has deleted the data or has left the cluster", async () => {
     for (const [member, isKept] of [
       ['a', true],
       ['z', false],
@@ -178,13 +178,16 @@ describe('reconcilers/storagevolume/placement', () => {
 });
 
 describe('reconcilers/storagevolume/lost', () => {
-  it('reports a local volume of a removed member, and keeps that member', async () => {
+  it('reports a local volume of a removed member as lost, and keeps status.member', async () => {
     const volume = build({}, { member: 'z' });
-    assert.match(await runStep(reportLostVolumeStep, volume, depsWith()), /MemberNotFound.*--replace z=MEMBER/);
+    assert.match(
+      await runStep(reportLostVolumeStep, volume, depsWith()),
+      /MemberNotFound.*--replace z=MEMBER/,
+    );
     assert.equal(volume.status.member, 'z');
   });
 
-  it('does not report one that is unplaced, on a member, or in a shared pool', () => {
+  it('does not report a volume that is unplaced, on an existing member, or in a shared pool', () => {
     const deps = depsWith();
     assert.equal(isOnRemovedMember(build(), deps), false);
     assert.equal(isOnRemovedMember(build({}, { member: 'a' }), deps), false);

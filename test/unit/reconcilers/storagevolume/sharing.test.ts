@@ -39,7 +39,7 @@ describe('reconcilers/storagevolume/sharing', () => {
     });
   }
 
-  it('follows a VM that has moved live with it, also if another user stays and a restore is waiting', async () => {
+  it("reassigns a volume to its VM's member after a live move, despite another user and a pending restore", async () => {
     const conditions = [buildCondition('Ready', { status: 'False', reason: 'InUse' })];
     const volume = buildVolume('data', { conditions });
     const move = { to: 'b', reason: 'Requested', phase: 'Starting', live: true } as const;

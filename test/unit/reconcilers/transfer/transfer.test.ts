@@ -163,7 +163,7 @@ describe('reconcilers/transfer', () => {
     ['Replicate', web({ spec: { hold: 'h' } }), /held by another/],
   ];
   for (const [mode, copy, want] of existing) {
-    it(`evaluates what a ${mode ?? 'Copy'} finds there: ${want.source}`, () => {
+    it(`evaluates an existing object at the destination of a ${mode ?? 'Copy'}: ${want.source}`, () => {
       assert.match(findOverwriteBlocker({ of, mode }, web(), copy) ?? '', want);
     });
   }

@@ -62,7 +62,7 @@ describe('clients/schemas', () => {
     },
   ];
   for (const { name, document, want } of cases) {
-    it(`point at ${name}`, () => {
+    it(`report the location of ${name}`, () => {
       assert.deepEqual(findProblems(document), want);
     });
   }

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { runCommand } from '../../../../scripts/lab/run-command.ts';
 import { openPassedRuns } from '../../../../scripts/test/passed-runs.ts';
 
-describe('the memory of long runs', () => {
+describe('the record of passed long test runs', () => {
   let checkout: string;
   const git = (...args: string[]) =>
     runCommand('git', ['-C', checkout, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args]);

@@ -19,7 +19,7 @@ const build = (name: string, given: Partial<Candidate> = {}, level: Partial<Leve
 const names = (runs: readonly Run[]) => runs.map(({ name }) => name);
 
 describe('scripts/test/rotation', () => {
-  it('takes the changed runs first, then those without a pass, then the oldest', () => {
+  it('selects changed tests first, then tests that never passed, then the least recently passed', () => {
     const candidates = [
       build('recent'),
       build('old', { passedAt: '2026-01-01T00:00Z' }),
@@ -30,18 +30,18 @@ describe('scripts/test/rotation', () => {
     assert.deepEqual(names(chooseShare(candidates.toReversed())), ['changed', 'never']);
   });
 
-  it('fills each lane, and passes over a run that would end too late', () => {
+  it('fills each parallel lane, and skips a test run that would exceed the time budget', () => {
     const candidates = Object.entries({ a: 101, b: 70, c: 60, d: 50, e: 40 }).map(([name, seconds]) =>
       build(name, { seconds }),
     );
     assert.deepEqual(names(fillBudget(candidates, 100, 2)), ['b', 'c', 'e']);
   });
 
-  it('charges every lane for a run that needs the machine to itself', () => {
+  it('counts a test run that needs the host exclusively against every parallel lane', () => {
     assert.deepEqual(names(fillBudget([build('a', {}, { isTimed: true }), build('b')], 100, 2)), ['a']);
   });
 
-  it('gives the whole share to a new run', () => {
+  it('gives the entire time budget to a new test run of unknown duration', () => {
     const added = build('new', { seconds: undefined, passedAt: undefined, isChanged: true });
     assert.deepEqual(names(chooseShare([build('a'), added])), ['new']);
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { chooseLimitMinutes, findFailures, evaluate } from '../../../../scripts/test/run-mocha.ts';
 
 describe('scripts/test/run-mocha', () => {
-  it("gives a run of CI's share the usual limit, and a longer one more than it has needed", () => {
+  it("uses the default timeout for a run within CI's time budget, and scales it up for a longer run", () => {
     const limits = [300, 4_000, undefined].map((seconds) => chooseLimitMinutes({ isLong: true }, seconds));
     assert.deepEqual(limits, [25, 200, 60]);
   });

@@ -84,7 +84,11 @@ function refuse(problem: string): HostError {
 }
 
 /** Returns the input of `native/muster-launch/muster-launch.c`. */
-export function formatLauncherInput(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
+export function formatLauncherInput(
+  launch: Launch,
+  nics: readonly string[],
+  volumes: readonly string[],
+): string {
   const orders = [
     `u${launch.user}`,
     ...(launch.group === undefined ? [] : [`g${launch.group}`]),

@@ -34,9 +34,19 @@ export function assignDeviceSlots(
   return {
     drives: [
       ...assignSlots(before?.drives.slice(0, sataCount) ?? [], cds, sataCount, 'a CD'),
-      ...assignSlots(before?.drives.slice(sataCount) ?? [], drives, deviceSlotCounts.drives - sataCount, 'a disk'),
+      ...assignSlots(
+        before?.drives.slice(sataCount) ?? [],
+        drives,
+        deviceSlotCounts.drives - sataCount,
+        'a disk',
+      ),
     ],
-    cards: assignSlots(before?.cards ?? [], cards, deviceSlotCounts.cards, 'a shared directory or a PCI device'),
+    cards: assignSlots(
+      before?.cards ?? [],
+      cards,
+      deviceSlotCounts.cards,
+      'a shared directory or a PCI device',
+    ),
   };
 }
 

@@ -8,7 +8,14 @@ import type { MachineTools } from '../machine-tools.ts';
 import { assignDeviceSlots, portOf, usbController, type DeviceSlots } from './bays.ts';
 import { plugDrive, plugVolume, unplugDrive } from './plug-drive.ts';
 import { plugDirectory, unplugDirectory } from './plug-directory.ts';
-import { stopDeviceHelper, isPlugged, removeDevice, startDeviceHelper, toQemuId, type HotplugContext } from './plugging.ts';
+import {
+  stopDeviceHelper,
+  isPlugged,
+  removeDevice,
+  startDeviceHelper,
+  toQemuId,
+  type HotplugContext,
+} from './plugging.ts';
 
 /** A host resource that is attached to a VM. It is plugged in the same way before the boot and while the VM runs. */
 type MemberDevice = Exclude<DeviceSpec, NicSpec | TpmSpec>;
@@ -45,7 +52,10 @@ export async function plugDrivesAtSavedSlots(
 }
 
 /** Returns undefined if no volume is attached as a drive. */
-export async function readDriveSlots(tools: MachineTools, { spec }: MachineStart): Promise<NicPciSlots | undefined> {
+export async function readDriveSlots(
+  tools: MachineTools,
+  { spec }: MachineStart,
+): Promise<NicPciSlots | undefined> {
   if (spec.devices.every(({ type }) => type !== 'drive')) return undefined;
   return (await createRecordStore<DeviceSlots>(tools.home).get('bays'))?.drives;
 }

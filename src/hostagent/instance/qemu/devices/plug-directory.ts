@@ -11,7 +11,14 @@ import { virtiofsTagOf } from '../guest/guest-mounts.ts';
 import { findJail } from '../find-jail.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { portOf } from './bays.ts';
-import { awaitDeviceRelease, stopDeviceHelper, isPlugged, removeDevice, startDeviceHelper, type HotplugContext } from './plugging.ts';
+import {
+  awaitDeviceRelease,
+  stopDeviceHelper,
+  isPlugged,
+  removeDevice,
+  startDeviceHelper,
+  type HotplugContext,
+} from './plugging.ts';
 
 /** The program of the virtiofsd package, and as a fallback the one that QEMU shipped up to 7.2. */
 const servers = [
@@ -74,7 +81,9 @@ export async function unplugDirectory(
   signal: AbortSignal,
 ): Promise<void> {
   // A retry does not wait for the guest, so that a guest that never releases the device does not block a worker each time.
-  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => stopDeviceHelper(tools, id, signal));
+  await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() =>
+    stopDeviceHelper(tools, id, signal),
+  );
   await disconnect(tools, id, signal);
 }
 

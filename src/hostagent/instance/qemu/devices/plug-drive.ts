@@ -27,7 +27,11 @@ interface Drive extends Partial<DriveSpec> {
 
 const longestSerial = 36;
 
-export async function plugVolume(tools: HotplugContext, volume: DriveSpec, signal: AbortSignal): Promise<void> {
+export async function plugVolume(
+  tools: HotplugContext,
+  volume: DriveSpec,
+  signal: AbortSignal,
+): Promise<void> {
   const device = await findRawDevice(volume.base);
   const place =
     device === undefined

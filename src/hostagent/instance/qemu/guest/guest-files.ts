@@ -60,7 +60,8 @@ export class GuestFiles {
 
   #findDue(): { readonly path: string; readonly files: readonly InputFile[] } | undefined {
     for (const { path, files } of this.#wanted)
-      if (files !== undefined && this.#delivered.get(path) !== nameVersionDirectory(files)) return { path, files };
+      if (files !== undefined && this.#delivered.get(path) !== nameVersionDirectory(files))
+        return { path, files };
     return undefined;
   }
 

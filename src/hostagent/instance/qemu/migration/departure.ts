@@ -31,7 +31,10 @@ export class OutgoingMigration {
     // Within the cluster, the target attaches the same shared volumes. It rejects the VM if the source's list of them
     // differs from its own.
     const isLinked = target.run !== undefined;
-    refuseHostBoundDevices({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
+    refuseHostBoundDevices(
+      { devices: devices.filter(({ type }) => isLinked || type !== 'drive') },
+      'moving it live',
+    );
     this.#sent = { run: target.run, isWhole: false, isEnded: false };
     const sent = this.#sent;
     yield* sendMachine(

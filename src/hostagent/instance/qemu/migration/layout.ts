@@ -8,7 +8,12 @@ import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
 import { parseAddressWidth, type AddressWidth } from '../cpu/address-bits.ts';
 import { readAddressBits } from '../cpu/read-host-cpu.ts';
-import { listMissingCpuFeatures, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
+import {
+  listMissingCpuFeatures,
+  parseExpandedCpu,
+  type Accelerator,
+  type ExpandedCpu,
+} from '../cpu/cpu-model.ts';
 import { deviceSlotCounts } from '../devices/bays.ts';
 import { readDriveSlots } from '../devices/member-devices.ts';
 import { nicsOf, sizeOf, type NicPciSlots } from '../machine-shape.ts';

@@ -74,7 +74,10 @@ export async function receiveMachine(
 async function checkLayout(
   tools: MachineTools,
   spec: RuntimeSpec,
-  { first, foreignIds }: { readonly first: Frame | undefined; readonly foreignIds: LiveMigrationSource['foreignIds'] },
+  {
+    first,
+    foreignIds,
+  }: { readonly first: Frame | undefined; readonly foreignIds: LiveMigrationSource['foreignIds'] },
   signal: AbortSignal,
 ): Promise<VmHardwareLayout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
@@ -96,7 +99,11 @@ async function checkLayout(
  * Throws unless the source and the target agree on whether the disk is shared, because the guest would otherwise continue on an
  * empty disk. Each side decides that from its own copy of the object.
  */
-async function requireSameDisk({ rootfs }: RuntimeSpec, layout: VmHardwareLayout, isShared: boolean): Promise<void> {
+async function requireSameDisk(
+  { rootfs }: RuntimeSpec,
+  layout: VmHardwareLayout,
+  isShared: boolean,
+): Promise<void> {
   if (
     isShared !== (layout.isDiskShared === true) ||
     (isShared && (await findRawDevice(rootfs)) === undefined)

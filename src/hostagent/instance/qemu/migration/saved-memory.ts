@@ -40,7 +40,11 @@ export async function saveMemory(
  * Reactivates a QEMU that has sent its memory. Until it runs again, it has released its disk and cannot send. It
  * ends up paused.
  */
-export async function reactivateSourceQemu(tools: MachineTools, spec: RuntimeSpec, signal: AbortSignal): Promise<void> {
+export async function reactivateSourceQemu(
+  tools: MachineTools,
+  spec: RuntimeSpec,
+  signal: AbortSignal,
+): Promise<void> {
   const { monitor } = tools;
   if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
   await discardSavedMemory(tools, spec, signal);
@@ -64,7 +68,12 @@ async function writeMemory(
       ...inJail(jail, ['dd', 'of=memory', 'bs=1M', 'conv=fsync', 'status=none']),
       doing: 'saving the memory',
     };
-    await runWithStreamedInput(tools.sessions, write, () => renewDeadlinePerChunk<Buffer>(deadline, stream), signal);
+    await runWithStreamedInput(
+      tools.sessions,
+      write,
+      () => renewDeadlinePerChunk<Buffer>(deadline, stream),
+      signal,
+    );
   } finally {
     stream.destroy();
   }

@@ -94,7 +94,11 @@ async function send(
   const say = (kind: Frame['kind'], text: string): boolean =>
     frames.write(formatFrame({ kind, bytes: Buffer.from(text) }));
   const speed = new SpeedLimit(clock, limits.bytesPerSecond);
-  const pass = async (kind: Frame['kind'], stream: AsyncIterable<Buffer>, window?: SendWindow): Promise<void> => {
+  const pass = async (
+    kind: Frame['kind'],
+    stream: AsyncIterable<Buffer>,
+    window?: SendWindow,
+  ): Promise<void> => {
     for await (const bytes of stream) {
       await speed.take(bytes.length, signal);
       await window?.(bytes.length, signal);

@@ -199,7 +199,10 @@ export class BridgePolicies {
 
   async #load({ interface: bridge }: NetworkRef, tables: PolicyTables, signal: AbortSignal): Promise<void> {
     const commands = this.#commands;
-    const present = parseContents(await commands.run({ program: 'nft', args: nftListContentsArgs }, signal), bridge);
+    const present = parseContents(
+      await commands.run({ program: 'nft', args: nftListContentsArgs }, signal),
+      bridge,
+    );
     const text = buildScript(bridge, tables, present);
     await enforcedNftTablesOf(commands).replace(text, signal, buildReplaceTablesScript(bridge, tables));
     if (!text.includes('delete table bridge ')) return;

@@ -24,7 +24,11 @@ export async function enableBridgeNetfilter(
   await commands.run(setFiltering(bridge, '1'), signal);
 }
 
-export function disableBridgeNetfilter(commands: CommandRunner, bridge: string, signal: AbortSignal): Promise<void> {
+export function disableBridgeNetfilter(
+  commands: CommandRunner,
+  bridge: string,
+  signal: AbortSignal,
+): Promise<void> {
   return ignoreFailure(commands.run(setFiltering(bridge, '0'), signal));
 }
 

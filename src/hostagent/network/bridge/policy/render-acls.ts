@@ -2,7 +2,15 @@ import type { NicGroup, Direction } from '../../../../api/policy/compiled-policy
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
-import { families, familyOf, formatChainHook, matchPorts, filterByIpFamily, buildSetMatchRule, type Chains } from '../../nft-words.ts';
+import {
+  families,
+  familyOf,
+  formatChainHook,
+  matchPorts,
+  filterByIpFamily,
+  buildSetMatchRule,
+  type Chains,
+} from '../../nft-words.ts';
 import { groupChain } from './render-tiers.ts';
 
 interface Guarded extends LocalNic {

@@ -120,5 +120,9 @@ export async function relinkSnapshots(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await files.run('sh', ['-c', relinkScript, 'relink', volumes, name, relativeSnapshotsPath(volumes)], signal);
+  await files.run(
+    'sh',
+    ['-c', relinkScript, 'relink', volumes, name, relativeSnapshotsPath(volumes)],
+    signal,
+  );
 }

@@ -25,7 +25,7 @@ describe('apiserver/channels/spdy/frames', () => {
     it(`reads the head of ${name}`, () => assert.deepEqual(readHead(Buffer.from(bytes)), want));
   }
 
-  it('writes frames as they are read', () => {
+  it('encodes frames in the format that it decodes', () => {
     assert.deepEqual(
       [...buildData(3, Buffer.from('ab'), { isLast: true })],
       [0, 0, 0, 3, 1, 0, 0, 2, 97, 98],

@@ -40,7 +40,7 @@ describe('apiserver/channels/spdy/header-reader', () => {
     );
   });
 
-  it('refuses what inflates to more than headers can be', async () => {
+  it('refuses a block that inflates beyond the header size limit', async () => {
     const [bomb = Buffer.alloc(0)] = await compress([Buffer.alloc(1_000_000)]);
     assert.ok(bomb.length < 16 * 1024, 'it passes for a control frame');
     assert.throws(() => new HeaderReader().read(bomb), /badly compressed, or too long/);

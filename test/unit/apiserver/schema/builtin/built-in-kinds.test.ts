@@ -101,7 +101,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
       assert.deepEqual(check(kind, object).problems, [want]));
   }
 
-  it('refuses keys that are no file names, and too much data', () => {
+  it('refuses data keys that are not valid file names, and oversized data', () => {
     assert.match(
       check('ConfigMap', { data: { 'a b': '' } }).problems.join(),
       /^data\[a b\]: .*a valid config key must/u,
@@ -126,7 +126,7 @@ describe('apiserver/schema/builtin/built-in-kinds', () => {
     assert.match(changed.join(), /^roleRef: Invalid value: .*: cannot change roleRef$/u);
   });
 
-  it('fills in the groups of a binding', () => {
+  it('defaults the API groups in a role binding', () => {
     const { object } = check('RoleBinding', {
       roleRef: { kind: 'Role', name: 'r' },
       subjects: [{ kind: 'User', name: 'u' }],

@@ -48,7 +48,7 @@ const at = 'spec.versions[0].schema.openAPIV3Schema';
 const inSpec = (spec: object): Differences => ({ openAPIV3Schema: { type: 'object', properties: { spec } } });
 
 describe('apiserver/schema/definition/check-definition', () => {
-  it('accepts a sound definition and fills in its names', () => {
+  it('accepts a valid CRD, and defaults its names', () => {
     assert.deepEqual(problems({}), []);
     const { names, conversion } = definition({})['spec'] as Record<string, unknown>;
     assert.deepEqual(names, { plural: 'foos', kind: 'Foo', singular: 'foo', listKind: 'FooList' });

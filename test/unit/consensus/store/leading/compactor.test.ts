@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 
-import { planCompactionFloor, SupersededRowCounter } from '../../../../../src/consensus/store/leading/compactor.ts';
+import {
+  planCompactionFloor,
+  SupersededRowCounter,
+} from '../../../../../src/consensus/store/leading/compactor.ts';
 import { StoreState } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WriteOperation } from '../../../../../src/consensus/store/store.ts';
 import { put, remove } from '../../../../support/contracts/store-contract.ts';
@@ -82,7 +85,7 @@ describe('consensus/store/leading/compactor', () => {
     });
   }
 
-  it('sweeps once in a new term, and counts on from what came while it swept', () => {
+  it('sweeps once in a new term, and counts the rows superseded during the sweep toward the next sweep', () => {
     const superseded = new SupersededRowCounter(limits);
     assert.equal(superseded.isDue(0), true);
     const begun = superseded.read();

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 
-import { evaluateTransaction, startPendingBatch, type PendingBatch } from '../../../../../src/consensus/store/leading/decide.ts';
+import {
+  evaluateTransaction,
+  startPendingBatch,
+  type PendingBatch,
+} from '../../../../../src/consensus/store/leading/decide.ts';
 import type { StoredEntry, Transaction } from '../../../../../src/consensus/store/store.ts';
 import { put, remove } from '../../../../support/contracts/store-contract.ts';
 
 const stored: StoredEntry = { key: '/a', value: Buffer.from('1'), revision: 4 };
 
 function decideOne(transaction: Transaction, draft: PendingBatch = startPendingBatch(7)): unknown {
-  const { result, write } = evaluateTransaction(transaction, 't', draft, (key) => (key === '/a' ? stored : undefined));
+  const { result, write } = evaluateTransaction(transaction, 't', draft, (key) =>
+    key === '/a' ? stored : undefined,
+  );
   return [result, write?.operations.map(({ kind, key }) => `${kind} ${key}`)];
 }
 
@@ -53,7 +59,7 @@ describe('consensus/store/leading/decide', () => {
     it(name, () => assert.deepEqual(decideOne(transaction), want));
   }
 
-  it('sees what was decided before it in the same batch', () => {
+  it('evaluates a transaction against the results of earlier transactions in the same batch', () => {
     const draft = startPendingBatch(7);
     decideOne({ conditions: [], operations: [put('/b', 'x'), remove('/a')] }, draft);
     const again = { conditions: [{ key: '/a', revision: 0 }], operations: [put('/a', 'y')] };

@@ -74,7 +74,7 @@ describe('consensus/store/leading/sequencer', () => {
     );
   });
 
-  it('makes one batch of what queued while the last one was written', async () => {
+  it('batches the transactions that were queued while the previous batch was written', async () => {
     const bench = new Bench();
     await bench.submit('t1', create('/a'));
     await bench.submit('t2', create('/b'));
@@ -147,7 +147,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual([bench.lost.length, bench.state.revision, bench.log.calls.length], [1, 0, 1]);
   });
 
-  it('refuses an earlier term as fenced, and knows that a later one deposed it', async () => {
+  it('refuses a transaction of an earlier term as fenced, and treats a later term as lost leadership', async () => {
     const bench = new Bench();
     await bench.submit('old', { ...create('/a'), term: 2 });
     await bench.submit('new', { ...create('/a'), term: 4 });
@@ -192,7 +192,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.equal(leasedReads, 1);
   });
 
-  it('does not send what was aborted in the queue', async () => {
+  it('does not send a transaction that was aborted in the queue', async () => {
     const bench = new Bench();
     const gaveUp = new AbortController();
     await bench.submit('t1', create('/a'));
@@ -204,7 +204,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual(bench.log.calls, ['1:t1']);
   });
 
-  it('cannot know the outcome of what is aborted in flight', async () => {
+  it('reports an unknown outcome for a transaction that is aborted in flight', async () => {
     const bench = new Bench();
     const gaveUp = new AbortController();
     await bench.submit('t1', create('/a'), gaveUp.signal);
@@ -233,7 +233,7 @@ describe('consensus/store/leading/sequencer', () => {
       await assert.rejects(submitted, (error) => error === stopped || isConsensusError(error, 'Overloaded'));
   });
 
-  it('gives a read point at once within the lease, else after one round that all share', async () => {
+  it('returns a read revision at once within the leader lease, or else after one shared quorum round', async () => {
     const bench = new Bench();
     await bench.readPoint('r1');
     await bench.readPoint('r2');
@@ -250,7 +250,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual([bench.outcomes.get('r4'), bench.log.calls.length], [undefined, rounds + 1]);
   });
 
-  it('counts the lease from the start of the round, not from its end', async () => {
+  it('counts the leader lease from the start of the quorum round, not from its end', async () => {
     const bench = new Bench();
     await bench.submit('t1', create('/a'));
     await bench.clock.advance(leaseMs);
@@ -259,7 +259,7 @@ describe('consensus/store/leading/sequencer', () => {
     assert.deepEqual(bench.log.calls, ['1:t1', 'proof']);
   });
 
-  it('proves that it leads before it answers a conflict', async () => {
+  it('confirms its leadership before it reports a conflict', async () => {
     const bench = new Bench();
     await bench.submit('t1', { conditions: [{ key: '/a', revision: 9 }], operations: [put('/a', 'x')] });
     assert.deepEqual([bench.log.calls, bench.outcome], [['proof'], {}]);

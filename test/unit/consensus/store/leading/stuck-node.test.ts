@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 
-import { StuckNodeDetector, type NodeObservation } from '../../../../../src/consensus/store/leading/stuck-node-detector.ts';
+import {
+  StuckNodeDetector,
+  type NodeObservation,
+} from '../../../../../src/consensus/store/leading/stuck-node-detector.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
 const led: NodeObservation = {
@@ -31,7 +34,7 @@ async function evaluate(sights: readonly NodeObservation[]): Promise<boolean> {
 }
 
 describe('consensus/store/leading/stuck-node-detector', () => {
-  it('asks for the role only where it matters', () => {
+  it("queries the node's Raft role only after the node has lost contact with a leader", () => {
     const node = new StuckNodeDetector(new FakeClock());
     const isSpare = (): boolean => assert.fail('asked');
     node.look({ ...deaf, isSpare });

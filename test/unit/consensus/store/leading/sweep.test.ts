@@ -91,7 +91,7 @@ function expectedRows(state: StoreState): readonly string[] {
 }
 
 describe('consensus/store/leading/sweep', () => {
-  it('removes what was overwritten and what was deleted, and the deletion', async () => {
+  it('removes overwritten rows, deleted rows and their tombstones', async () => {
     const bench = await Bench.start();
     await bench.write(put('/a', '1'));
     await bench.write(put('/kept', '1'));
@@ -104,7 +104,7 @@ describe('consensus/store/leading/sweep', () => {
     assert.deepEqual(await bench.reload(), describePasts(bench.state));
   });
 
-  it('leaves what only later revisions superseded', async () => {
+  it('keeps rows that were superseded only after the compacted revision', async () => {
     const bench = await Bench.start();
     await bench.write(put('/a', '1'));
     await bench.write(put('/b', '1'));
@@ -150,7 +150,7 @@ describe('consensus/store/leading/sweep', () => {
     assert.deepEqual(await bench.reload(), describePasts(bench.state));
   });
 
-  it('keeps what is needed and nothing else, whatever was written, compacted, swept and stopped in between', async () => {
+  it('keeps exactly the needed rows after any sequence of writes, compactions, sweeps and interruptions', async () => {
     const key = fc.constantFrom('/a', '/b', '/c', '/d');
     const operation = fc.tuple(key, fc.option(fc.string({ maxLength: 2 }), { nil: undefined }));
     const event = fc.oneof(

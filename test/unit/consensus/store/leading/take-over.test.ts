@@ -97,7 +97,7 @@ describe('consensus/store/leading/start-leader-term', () => {
     await present.prove();
   });
 
-  it('shows nothing of the former term before its lease has run out, unless it was given back', async () => {
+  it("loads no state until the previous leader's lease has expired or was released", async () => {
     const bench = new Bench();
     const { clock } = bench;
     const former = await bench.takeOver();
@@ -127,7 +127,7 @@ describe('consensus/store/leading/start-leader-term', () => {
     assert.equal(bench.database.statements.length, before + 1);
   });
 
-  it('fills only the gap of a member that followed', async () => {
+  it('loads only the missing revisions on a member that was a follower', async () => {
     const bench = new Bench();
     const log = await bench.takeOver();
     const follower = new StoreState(() => 0);
@@ -147,7 +147,7 @@ describe('consensus/store/leading/start-leader-term', () => {
     assert.deepEqual([seen, describeState(follower)], [['+/a=2'], describeState(bench.state)]);
   });
 
-  it('reads all history again on a member that came in by a snapshot', async () => {
+  it('reloads the full history on a member that was initialized from a snapshot', async () => {
     const bench = new Bench();
     const log = await bench.takeOver();
     for (const text of ['1', '2', '3']) await bench.write(log, [put('/a', text)]);

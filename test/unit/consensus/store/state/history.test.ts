@@ -7,7 +7,7 @@ import { History } from '../../../../../src/consensus/store/state/history.ts';
 describe('consensus/store/state/history', function () {
   this.timeout(30_000);
 
-  it('keeps nothing alive of the revisions that it has dropped', async () => {
+  it('retains no references to the revisions that it has dropped', async () => {
     const history = new History(0);
     const appended = Array.from({ length: 10 }, (_, index) => {
       const one = { revision: index + 1, transactionId: '', changes: [], seenMs: 0 };

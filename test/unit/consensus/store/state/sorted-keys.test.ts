@@ -45,7 +45,7 @@ describe('consensus/store/state/sorted-keys', () => {
     { name: 'no end of the highest unit', prefix: '\uffff', want: undefined },
   ];
   for (const { name, prefix, want } of ends)
-    it(`ends a prefix: ${name}`, () => assert.equal(endOfPrefix(prefix), want));
+    it(`computes the end of a prefix range: ${name}`, () => assert.equal(endOfPrefix(prefix), want));
 });
 
 function byCodeUnit(a: string, b: string): number {

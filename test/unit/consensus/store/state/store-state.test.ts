@@ -39,7 +39,7 @@ describe('consensus/store/state/store-state', () => {
     it(`reads as of revision ${at}`, () => assert.deepEqual(read(buildState(history), '/', at), want));
   }
 
-  it('keeps the bytes of a value and not the block that they are a part of', () => {
+  it('retains only the bytes of a value, and not the larger buffer that contains them', () => {
     const value = Buffer.from('one two').subarray(0, 3);
     const state = buildState([[{ kind: 'put', key: '/a', value }]]);
     const kept = state.get('/a')?.value;
@@ -95,7 +95,7 @@ describe('consensus/store/state/store-state', () => {
     ]);
   });
 
-  it('cuts off a watcher that throws, and no other', () => {
+  it('closes only the watch whose callback throws', () => {
     const state = new StoreState(() => 0);
     const ended: string[] = [];
     const seen: number[] = [];

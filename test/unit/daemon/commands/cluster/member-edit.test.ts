@@ -76,7 +76,7 @@ describe('daemon/commands/cluster/member-edit', () => {
     });
   }
 
-  it('sees no change', () => {
+  it('reports an unedited member list as unchanged', () => {
     assert.deepEqual(evaluate(before, { members: before }), { kind: 'unchanged' });
   });
 
@@ -100,7 +100,7 @@ describe('daemon/commands/cluster/member-edit', () => {
     });
   });
 
-  it('lets addresses be set right whatever the roles are', () => {
+  it('allows correcting member addresses regardless of the Raft roles', () => {
     const lonely = [member(1, 'voter'), member(2, 'spare'), member(3, 'spare')];
     const members = lonely.map((one) => ({ ...one, address: one.address.replace('8443', '9443') }));
     assert.equal(evaluate(lonely, { members }).kind, 'edited');

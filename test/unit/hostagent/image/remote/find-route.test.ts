@@ -4,7 +4,7 @@ import { mayProxyResolve } from '../../../../../src/hostagent/image/remote/find-
 describe('hostagent/image/remote: mayProxyResolve', () => {
   it('lets a remote redirect to a mirror over https', () =>
     assert(mayProxyResolve(new URL('https://mirror.example.com/a'), 'remote')));
-  it('leaves no name that a tenant chose to the proxy', () =>
+  it('does not let the proxy resolve a host name that a tenant chose', () =>
     assert(!mayProxyResolve(new URL('https://mirror.example.com/a'), 'tenant')));
   for (const url of [
     'http://a.example.com',

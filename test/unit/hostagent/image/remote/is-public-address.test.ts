@@ -3,7 +3,7 @@ import { isPublicAddress } from '../../../../../src/hostagent/image/remote/is-pu
 
 describe('hostagent/image/remote/is-public-address', () => {
   for (const address of ['1.1.1.1', '151.101.2.132', '2606:4700::1111', '::ffff:1.1.1.1']) {
-    it(`takes ${address}`, () => {
+    it(`accepts ${address} as public`, () => {
       assert(isPublicAddress(address));
     });
   }

@@ -26,7 +26,7 @@ describe('hostagent/instance/cloud-init/plan-seed', () => {
     assert.deepEqual(seed, { ...partial, 'network-config': 'dhcp' });
   });
 
-  it('puts the spec before the image, and the image before the defaults', () => {
+  it('gives the spec precedence over the image, and the image over the defaults', () => {
     assert.deepEqual(planSeed({ requested, onDisk: {}, defaults }), {
       ...requested,
       'network-config': 'dhcp',

@@ -117,7 +117,7 @@ lxc.environment = GREETING=hello world
     );
   });
 
-  it('refuses a limit that the host cannot keep', () => {
+  it('refuses a resource limit that the host cannot enforce', () => {
     assert.throws(
       () => buildLxcConfig(spec, { ...host, cgroups: {} }, places),
       /no memory cgroup controller/,

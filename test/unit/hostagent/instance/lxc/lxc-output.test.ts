@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseStartTicks } from '../../../../../src/hostagent/exec/process-identity.ts';
 import { parseIdMap } from '../../../../../src/hostagent/id-map.ts';
-import { parseCgroupDirectories, parseCgroupRoots } from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
+import {
+  parseCgroupDirectories,
+  parseCgroupRoots,
+} from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
 import { parseCgroupControllers } from '../../../../../src/hostagent/instance/instance-host.ts';
 import { parseLxcFailure, parseLxcInfo } from '../../../../../src/hostagent/instance/lxc/lxc-output.ts';
 import { hasListener } from '../../../../../src/hostagent/instance/backend/has-listener.ts';
@@ -16,7 +19,7 @@ describe('hostagent/instance/lxc parsers', () => {
     assert.deepEqual(parseLxcInfo('STOPPED -1\n'), { state: 'STOPPED' });
   });
 
-  it('find the first reason in a log', () => {
+  it('find the first error cause in an LXC log', () => {
     assert.equal(
       parseLxcFailure(fixture('lxc-5.0.2/start-failed.log')),
       'No such file or directory - Failed to attach "mvabc" to bridge "br0", bridge interface doesn\'t exist',
@@ -58,7 +61,7 @@ describe('hostagent/instance/lxc parsers', () => {
     });
   }
 
-  it('find where cgroups are made, also below the first process', () => {
+  it('find the cgroup roots, including the cgroup of PID 1', () => {
     assert.deepEqual(parseCgroupRoots(cgroup2, '0::/init.scope\n'), ['/sys/fs/cgroup']);
     assert.deepEqual(parseCgroupRoots(cgroup2, '0::/lxc/outer\n'), [
       '/sys/fs/cgroup',
@@ -110,7 +113,7 @@ describe('hostagent/instance/lxc parsers', () => {
 
 describe('hostagent/id-map', () => {
   const own = 'alice:100000:65536\nroot:1000000:1000000000\n';
-  it('takes the range that root has in both files', () => {
+  it('uses the ID range that root has in both /etc/subuid and /etc/subgid', () => {
     assert.deepEqual(parseIdMap(own, 'root:1000000:65536\n'), { base: 1_000_000, count: 65_536 });
   });
 
@@ -120,7 +123,7 @@ describe('hostagent/id-map', () => {
     { name: 'it is too small', subuid: 'root:1000000:1000\n', subgid: 'root:1000000:1000\n' },
   ];
   for (const { name, subuid, subgid } of refused) {
-    it(`reports what to write when ${name}`, () => {
+    it(`reports which subordinate ID entry to add when ${name}`, () => {
       assert.throws(() => parseIdMap(subuid, subgid), /root:1000000:1000000000/);
     });
   }

@@ -35,7 +35,7 @@ describe('hostagent/instance/lxc/cpus/plan-cpus', () => {
     assert.match(plan({ name: 'a', current: [1, 3], count: 1 })['a']?.join() ?? '', /^[13]$/);
   });
 
-  it('pins a container that has all CPUs, or one that is offline', () => {
+  it('re-pins a container whose cpuset has all CPUs or an offline CPU', () => {
     const found = plan({ name: 'a', current: available, count: 3 }, { name: 'b', current: [7], count: 1 });
     assert.deepEqual(Object.values(found).flat().toSorted(), available);
   });

@@ -49,7 +49,7 @@ describe('hostagent/instance/lxc: planLaunch', () => {
     assert.deepEqual(planLaunch(undefined, { ...plain, application: { command: ['sh'] } })?.words, ['sh']);
   });
 
-  it('passes on the settings that no image has', () => {
+  it('passes on the hostname, additionalGroups, readOnlyRoot and noNewPrivileges settings', () => {
     const application = {
       hostname: 'www',
       additionalGroups: ['44'],

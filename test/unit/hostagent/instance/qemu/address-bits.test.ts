@@ -30,7 +30,7 @@ describe('virtual machines: physical address bits', () => {
       );
     });
 
-  it('are limited under KVM, also with a baseline', () => {
+  it('are limited under KVM, also with a CPU baseline', () => {
     assert.deepEqual(
       (['kvm', 'tcg'] as const).map((accelerator) =>
         formatCpuArgument({ accelerator, baseline: 'EPYC', addressBits: 39 }),

@@ -252,13 +252,14 @@ describe('the command line of a VM under KVM', () => {
     assert(lines.includes('-netdev tap,id=tap1,fds=113:114:115:116,vhost=on,vhostfds=117:118:119:120'));
   });
 
-  it('has no enlightenments under emulation', () => {
+  it('has no Hyper-V enlightenments under emulation', () => {
     assert(listLines({ machine: { ...version2, isWindows: true } }, {}, 'tcg').includes('-cpu Westmere'));
   });
 
   it('uses vhost-net only where it takes no feature from the NIC', () => {
     const kernels = ['5.15.0-9-generic', '6.1.0-37-amd64', '6.2.0', '6.12.48+deb13-amd64', '7.0'];
-    const ask = (machine: MachineSpec) => kernels.map((kernel) => vhostPreservesNicFeatures({ machine }, kernel));
+    const ask = (machine: MachineSpec) =>
+      kernels.map((kernel) => vhostPreservesNicFeatures({ machine }, kernel));
     assert.deepEqual(ask(version1), [false, false, true, true, true]);
     assert.deepEqual(ask(version2), [true, true, true, true, true]);
   });
@@ -294,7 +295,7 @@ describe('the virtual hardware of a VM', () => {
     assert.deepEqual([translated.boot, translated.guestOS, left], [{ firmware: 'BIOS' }, 'Windows', []]);
   });
 
-  it('is part of the comparison with saved memory', () => {
+  it('is included in the compatibility check for resuming saved memory', () => {
     const machines: MachineSpec[] = [
       version1,
       version2,

@@ -62,7 +62,8 @@ describe('virtual machines: the CPU', () => {
     ['emulation', { accelerator: 'tcg' }, 'Westmere'],
   ];
   for (const [what, choice, want] of options)
-    it(`of ${what} is ${want}`, () => assert.equal(formatCpuArgument({ accelerator: 'kvm', ...choice }), want));
+    it(`of ${what} is ${want}`, () =>
+      assert.equal(formatCpuArgument({ accelerator: 'kvm', ...choice }), want));
 
   it('is part of the command line for KVM', () => {
     const { options: jail, words } = describeLaunch(spec, [], 'kvm', { hotplugMib: 11_264 });
@@ -98,7 +99,7 @@ describe('virtual machines: the CPU', () => {
     assert.match(findIncompatibility(saved, spec, ['tcg']) ?? '', /lacks kvm/);
   });
 
-  it("of an earlier release is compared without the kernel's own flags", () => {
+  it('saved by an earlier release is compared ignoring kernel-defined flags', () => {
     assert.equal(
       findIncompatibility(
         { ...layout, features: [...layout.features, 'invpcid_single'] },
@@ -109,7 +110,7 @@ describe('virtual machines: the CPU', () => {
     );
   });
 
-  it('is refused in a saved layout that could add to the command line', () => {
+  it('is refused in a saved layout if it could inject QEMU arguments', () => {
     const saved = { ...layout, cpu: cpu('avx'), hotplugMib: 0 };
     assert.deepEqual(parseLayout(JSON.stringify(saved)), saved);
     for (const forged of [

@@ -42,7 +42,7 @@ describe('virtual machines', () => {
     ],
   ];
   for (const [change, now, later] of changes) {
-    it(`while it runs: ${JSON.stringify(change)}`, () => {
+    it(`plans the change ${JSON.stringify(change)} for a running VM`, () => {
       const { atNextStart, hasOtherLimits, plugged } = findChanges(spec, { ...spec, ...change });
       assert.deepEqual([hasOtherLimits || plugged.length > 0, atNextStart], [now, later]);
     });
@@ -66,7 +66,7 @@ describe('virtual machines', () => {
     );
   });
 
-  it('lets nothing but numbers from a saved layout into a command', () => {
+  it('passes only numeric values from a saved hardware layout to QEMU', () => {
     assert.deepEqual(parseLayout(JSON.stringify(layout)), layout);
     for (const forged of [{ addedMib: [-4096] }, { addedMib: ['1M,share=on'] }, { diskBytes: '1; id' }])
       assert.equal(parseLayout(JSON.stringify({ ...layout, ...forged })), undefined);
@@ -79,7 +79,7 @@ describe('virtual machines', () => {
     assert.throws(() => assignSlots([], Array.from('123456789', nic)), /all 8 are taken/);
   });
 
-  it('takes nothing but addresses from what a guest says', () => {
+  it("accepts only valid addresses from a guest's report", () => {
     const own = '00:16:3e:00:00:01 enp5s0';
     const lines = [
       `${own} 10.0.0.2`,
@@ -110,7 +110,7 @@ describe('virtual machines', () => {
     });
   }
 
-  it('finds its image at a simplestreams server, and containers do not', () => {
+  it('selects a VM image from a simplestreams server for a VM, but not for a container', () => {
     const items = {
       a: { ftype: 'lxd.tar.xz', path: 'meta', size: 1, 'combined_disk-kvm-img_sha256': 'a'.repeat(64) },
       b: { ftype: 'disk-kvm.img', path: 'disk', size: 2 },

@@ -43,7 +43,8 @@ function expand(one: InstanceDevice, type: 'container' | 'virtual-machine' = 'vi
   return expansion.instance;
 }
 
-const findDenied = (...given: Parameters<typeof listDeniedHostAccess>) => listDeniedHostAccess(...given).map(({ what }) => what);
+const findDenied = (...given: Parameters<typeof listDeniedHostAccess>) =>
+  listDeniedHostAccess(...given).map(({ what }) => what);
 
 describe('devices of virtual machines', () => {
   for (const [change, pulledCount] of [
@@ -66,7 +67,7 @@ describe('devices of virtual machines', () => {
     assert.throws(() => assignDeviceSlots(undefined, drives), /a disk: all 32 are taken/);
   });
 
-  it('has a short, harmless tag of its own for each path', () => {
+  it('generates a short, shell-safe, unique mount tag for each path', () => {
     const tags = ['/srv/www', '/srv.www', "/it's $(here)", `/${'x'.repeat(99)}`].map(virtiofsTagOf);
     assert.equal(tags[0], 'muster.srv.www');
     assert.equal(new Set(tags.filter((tag) => /^[\w.-]{1,35}$/.test(tag))).size, 4);
@@ -78,7 +79,10 @@ describe('devices of virtual machines', () => {
     assert.deepEqual(findDenied(expand(nic), { ...none, gpus: ['*'] }), ['the PCI device 0000:01:00.0']);
     assert.deepEqual(findDenied(expand(nic), { ...none, pci: [nic.pci.address] }), []);
     assert.equal(describeUnsupportedSettings(expand(nic)), undefined);
-    assert.match(describeUnsupportedSettings(expand(nic, 'container')) ?? '', /not supported for a container/);
+    assert.match(
+      describeUnsupportedSettings(expand(nic, 'container')) ?? '',
+      /not supported for a container/,
+    );
   });
 
   it('refuses a proxy without nat', () => {

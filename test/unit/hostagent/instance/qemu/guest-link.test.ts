@@ -16,8 +16,8 @@ async function openSession() {
   return { host, guest, heard, session, id: /^O(\d+)/m.exec(heard.join(''))?.[1] ?? '' };
 }
 
-describe('the link to a guest that may be hostile', () => {
-  it('understands the line after one that was cut off', async () => {
+describe("the connection to an untrusted guest's agent", () => {
+  it('parses the line that follows a truncated line', async () => {
     const { guest, id, session } = await openSession();
     guest.write(`1${id} bm8\n1${id} eW`);
     guest.write(`Vz.\nX${id} CQ.\n`);

@@ -67,7 +67,7 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
     }
   });
 
-  it('cannot hold up a snapshot or a pass by silence, and is left no command to find later', async () => {
+  it('cannot block a snapshot or a reconcile by not responding, and is left no queued command', async () => {
     const { agent, clock, guest } = createGuest();
     guest.isDeaf = true;
     const both = Promise.all([
@@ -108,7 +108,7 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
   });
 });
 
-describe('the usage that a guest tells', () => {
+describe('the resource usage that a guest reports', () => {
   const parse = (total: number, available: number, loadavg = '0.1 0.2 0.3 1/55 99\n') =>
     parseGuestUsage(`MemTotal:  ${total} kB\nMemAvailable:  ${available} kB\n`, loadavg, 8_192);
 

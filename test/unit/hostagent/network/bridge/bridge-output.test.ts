@@ -15,7 +15,7 @@ const links = parseLinks(details);
 const uid = '6f1c2d3e-0000-4000-8000-000000000001';
 
 describe('hostagent/network/bridge/bridge-output', () => {
-  it('reads an interface of ours with its ports', () => {
+  it('parses a Muster-managed interface with its ports', () => {
     assert.deepEqual(findBridge(links, 'muster0', uid, '00:16:3e:aa:bb:cc'), {
       ownerUid: uid,
       hwaddr: '00:16:3e:aa:bb:cc',
@@ -40,7 +40,7 @@ describe('hostagent/network/bridge/bridge-output', () => {
     assert.equal(parseFirewallDigest(chains, 'muster.muster1'), undefined);
   });
 
-  it('reads what is forwarded', () => {
+  it('parses whether IPv4 and IPv6 forwarding are enabled', () => {
     assert.deepEqual(parseForwarding(fixture('iproute2-6.1/netconf-show.json')), {
       forwardsIpv4: true,
       forwardsIpv6: false,

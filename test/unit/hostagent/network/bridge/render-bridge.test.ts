@@ -97,7 +97,7 @@ dhcp-range=10.5.0.1,10.5.0.254,255.255.255.0,3600
     assert.equal(buildDnsmasqConfig(withoutIpv4, '/d'), undefined);
   });
 
-  it('writes down an interface of an instance, and reads it again', () => {
+  it("serializes the DHCP host entry of an instance's NIC, and parses it back", () => {
     const hwaddr = '00:16:3e:00:00:02';
     const seats = [
       { hwaddr, ipv6Addresses: [] },

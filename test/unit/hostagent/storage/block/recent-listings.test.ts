@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { PoolListingCache, listingCacheTtlMs } from '../../../../../src/hostagent/storage/block/pool-listing-cache.ts';
+import {
+  PoolListingCache,
+  listingCacheTtlMs,
+} from '../../../../../src/hostagent/storage/block/pool-listing-cache.ts';
 import type { ListingFreshness } from '../../../../../src/hostagent/storage/driver.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
@@ -33,13 +36,13 @@ describe('hostagent/storage/block/pool-listing-cache', () => {
     assert.equal(await read(), 'listing 2');
   });
 
-  it('lists for a current answer, and for another pool', async () => {
+  it('bypasses the cached listing if current data or another pool is requested', async () => {
     const { read } = open();
     const answers = [await read(), await read('current'), await read('recent', { ...pool, uid: 'u2' })];
     assert.deepEqual([...answers, await read()], ['listing 1', 'listing 2', 'listing 3', 'listing 2']);
   });
 
-  it('lists after a change that failed, or whose effect is unknown', async () => {
+  it('invalidates the cached listing after a change that failed, or whose effect is unknown', async () => {
     const { listings, read } = open();
     await read();
     await assert.rejects(listings.change(pool, () => Promise.reject(new Error('killed')), append));
@@ -48,13 +51,13 @@ describe('hostagent/storage/block/pool-listing-cache', () => {
     assert.equal(await read(), 'listing 3');
   });
 
-  it('keeps no listing from during a change', async () => {
+  it('does not cache a listing that was read during a change', async () => {
     const { listings, read } = open();
     await listings.change(pool, read, append);
     assert.equal(await read(), 'listing 2');
   });
 
-  it('keeps no listing during which a change ran', async () => {
+  it('does not cache a listing if a change ran while it was being read', async () => {
     const { listings, read } = open();
     await listings.read(pool, 'recent', async () => {
       await listings.change(pool, succeed, append);

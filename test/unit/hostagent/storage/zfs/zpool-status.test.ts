@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { canMapIds, findImportable } from '../../../../../src/hostagent/storage/zfs/zfs-pools.ts';
 
 describe('hostagent/storage/zfs/zfs-pools', () => {
-  it('goes by the version of the module, not of the tools', () => {
+  it('uses the version of the ZFS kernel module, not that of the userspace tools', () => {
     const answers = ['2.1.11-1', '2.2.0-1', '2.10.0', '3.0.0'].map((version) =>
       canMapIds(`zfs-2.3.2-2\nzfs-kmod-${version}\n`),
     );
