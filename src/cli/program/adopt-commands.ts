@@ -5,7 +5,7 @@ const load = () => import('../adopt/adopt.ts');
 const loadAccess = () => import('../adopt/access.ts');
 const lossesText = 'continue without the settings that Muster does not support';
 
-/** Adds the `muster adopt` commands, which runAdoption over the instances of a running LXD or Incus. */
+/** Adds the `muster adopt` commands, which take over the instances of a running LXD or Incus. */
 export function addAdoptCommands(program: Command): void {
   const adopt = program
     .command('adopt')
@@ -25,7 +25,7 @@ export function addAdoptCommands(program: Command): void {
   add('plan', 'print the resulting objects as YAML, and what would not be adopted', true).action(
     lazyAction(async () => (await load()).showPlan),
   );
-  add('runAdoption [instances...]', 'adopt instances (NAME or PROJECT/NAME) with their snapshots and volumes')
+  add('take [instances...]', 'adopt instances (NAME or PROJECT/NAME) with their snapshots and volumes')
     .option('--all', 'all instances on this host, and unused images, profiles and volumes')
     .option('--prepare', 'only copy, and stop nothing, so that a later run has less downtime')
     .option('--accept-losses', lossesText)
@@ -38,17 +38,14 @@ export function addAdoptCommands(program: Command): void {
     .option('--target <member>', 'target member, for a remote source server')
     .addOption(noSizeOption())
     .action(lazyClusterAction(async () => (await load()).runAdoption, maxTimeoutMs));
-  add('undoAdoption [instances...]', 'stop the adopted instances, and start the originals again')
+  add('undo [instances...]', 'stop the adopted instances, and start the originals again')
     .option('--all', 'all instances on this host')
     .action(lazyClusterAction(async () => (await load()).undoAdoption, maxTimeoutMs));
-  add('confirmAdoption [instances...]', 'make the adoption permanent; it cannot be undone afterwards')
+  add('confirm [instances...]', 'make the adoption permanent; it cannot be undone afterwards')
     .option('--all', 'all adopted instances on this host')
     .action(lazyClusterAction(async () => (await load()).confirmAdoption, maxTimeoutMs));
-  add(
-    'network <bridge>',
-    "runAdoption over a bridge's subnet once no original runs on it; its instances restart",
-  )
-    .option('--undoAdoption', 'return the subnet to the original bridge')
+  add('network <bridge>', "take over a bridge's subnet once no original runs on it; its instances restart")
+    .option('--undo', 'return the subnet to the original bridge')
     .option('--accept-losses', lossesText)
     .option('--grant-host-access', 'grant the bridge its raw.dnsmasq')
     .action(lazyClusterAction(async () => (await load()).adoptNetwork, maxTimeoutMs));
@@ -59,6 +56,6 @@ export function addAdoptCommands(program: Command): void {
     .command('socket <directory>')
     .description("link the socket of a stopped LXD or Incus, such as in /var/lib/lxd, to this member's")
     .option('--to <socket>', "this member's socket for LXD's API", '/var/lib/muster/lxd/unix.socket')
-    .option('--undoAdoption', 'remove the link, so that the original can start again')
+    .option('--undo', 'remove the link, so that the original can start again')
     .action(lazyAction(async () => (await loadAccess()).takeOverLxdSocket));
 }
