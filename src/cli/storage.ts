@@ -99,7 +99,7 @@ export async function changePool(
   connection: ClusterConnection,
   name: string,
   words: readonly string[],
-  { target }: { readonly target?: string },
+  { target }: { readonly target?: string } = {},
 ): Promise<void> {
   const { source, ...others } = Object.fromEntries(readKeyValues(words));
   if (source !== undefined)

@@ -47,7 +47,7 @@ printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n' >
  * EFI/debian.
  */
 export const packDiskScript = `
-cd "$0"
+cd "$0" || exit
 mkdir -p esp/EFI/BOOT esp/EFI/debian
 cp rootfs/usr/lib/shim/shimx64.efi.signed esp/EFI/BOOT/BOOTX64.EFI
 cp rootfs/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed esp/EFI/BOOT/grubx64.efi

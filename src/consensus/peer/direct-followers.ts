@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { AssignedRoles } from '../membership/assigned-roles.ts';
+import type { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';

@@ -5,7 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TlsMaterial } from '../link/pinned-tls.ts';
-import { AssignedRoles } from '../membership/assigned-roles.ts';
+import type { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { CommitTarget, TargetHolder } from '../store/commit-target.ts';

@@ -5,7 +5,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import { pinnedTlsOptions, peerKeySha256, peerProtocol, type TlsMaterial } from '../link/pinned-tls.ts';
-import { AssignedRoles } from '../membership/assigned-roles.ts';
+import type { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { AnnouncedShutdowns } from '../membership/departures.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';

@@ -2,7 +2,7 @@ import { isWitness } from '../../api/cluster/witness.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { KeyStream, relatedKeys } from '../../runtime/key-stream.ts';
+import { type KeyStream, relatedKeys } from '../../runtime/key-stream.ts';
 import type { AgentInformers } from '../informers.ts';
 
 /**

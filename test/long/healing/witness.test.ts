@@ -70,7 +70,8 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
         JSON.stringify(status),
       );
       const { stdout } = await tryMuster(cluster(), ['explain', 'loss', `n${lost}`, '-o', 'json']);
-      const [{ action, copiedAt, to }] = JSON.parse(stdout).losses[0].instances;
+      const { losses } = JSON.parse(stdout) as { losses: [{ instances: [Record<string, string>] }] };
+      const [{ action, copiedAt, to }] = losses[0].instances;
       assert.deepEqual([action, to, Date.parse(copiedAt) > markedMs], ['Heal', `n${other}`, true]);
     });
     await killHost(member(lost));

@@ -25,8 +25,11 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
     const cluster = useTestCluster({ name: `${kind}df`, subnet, members: 1 });
     const recorded: Record<string, string[]> = {};
     const differing: string[] = [];
+    // Both servers share a host, and Incus fails to delete a bridge if any other interface vanishes meanwhile.
     const runBoth = (line: string): Promise<string[]> =>
-      Promise.all((held.sides ?? []).map((side) => runLine(side, line)));
+      line.includes('lxc network')
+        ? Array.fromAsync(held.sides ?? [], (side) => runLine(side, line))
+        : Promise.all((held.sides ?? []).map((side) => runLine(side, line)));
 
     before(async () => {
       const member = cluster().lab.member(1);

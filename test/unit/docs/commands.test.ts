@@ -24,8 +24,8 @@ describe('docs: the commands of a page', () => {
     ['a hidden command', ['<!-- run: a -->'], ['1 a']],
     [
       'all code in a column of commands',
-      [...table, '| `word` | `muster a \\| b`, `mustr c` |'],
-      ['3 muster a | b', '3 mustr c'],
+      [...table, '| `word` | `muster a \\| b`, `muster c` |'],
+      ['3 muster a | b', '3 muster c'],
     ],
     [
       'rows before columns',
@@ -46,6 +46,13 @@ describe('docs: the commands of a page', () => {
       );
     });
   }
+
+  it('refuses other code in a column of commands, instead of running it', () => {
+    assert.throws(
+      () => parse(['| a |', '|-|', '| `muster list` |', '| `poweroff` |']),
+      /starts no known program/,
+    );
+  });
 
   it('runs only complete commands from the sentences and tables of other pages', () => {
     const { steps, named } = parse(

@@ -23,7 +23,7 @@ describe('lxd-api/resources/pool-config', () => {
     );
   });
 
-  it('accepts a source for each member, but only one size', () => {
+  it('accepts a source and a size for each member', () => {
     const { apiVersion, kind } = storagePools;
     const blank: StoragePool = { apiVersion, kind, metadata: { name: 'fast' }, spec: { driver: 'btrfs' } };
     const build = (secondSize: string) =>
@@ -41,6 +41,9 @@ describe('lxd-api/resources/pool-config', () => {
       { name: 'n1', source: '/srv/a.img' },
       { name: 'n2', source: '/srv/b.img' },
     ]);
-    assert.throws(() => build('2GiB'), /Only the key "source" may differ/);
+    assert.deepEqual(
+      build('2GiB').spec.members?.map((one) => one.size),
+      ['1GiB', '2GiB'],
+    );
   });
 });

@@ -99,7 +99,7 @@ describe('irreversible decisions that read the wall clock', () => {
   it('read `nowLowerBound`, or are listed as harmless', () => {
     const source = path.join(import.meta.dirname, '../../../src');
     const irreversible =
-      /[aA]pi\.delete\b|\b(createAuthority|deleteEntries|dropTrashItem|sign[A-Z]\w*|withRenewedClientCerts)\(/;
+      /[aA]pi\.delete\b|\b(createAuthority|createSelfSignedCertificate|deleteEntries|dropTrashItem|reissueMemberCertificates|sign[A-Z]\w*|withRenewedClientCerts)\(/;
     const found = globSync('**/*.ts', { cwd: source, exclude: ['cli/**'] }).filter((file) => {
       const text = readFileSync(path.join(source, file), 'utf8');
       return irreversible.test(text) && /[cC]lock\.now\(\)/.test(text) && !text.includes('nowLowerBound(');

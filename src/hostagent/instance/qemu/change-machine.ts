@@ -6,7 +6,7 @@ import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, RuntimeSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
-import { describeBackend } from './hardware/memory.ts';
+import { buildMemoryBackend } from './hardware/memory.ts';
 
 /** Grows the disk, CPUs and memory. Each step queries QEMU first, so an interrupted change can simply be repeated. */
 export async function growMachine(
@@ -85,7 +85,7 @@ async function addMemory(
     );
   const id = `memory${slot}`;
   if (await hasQomChild(monitor, '/objects', id, signal)) await monitor.ask('object-del', { id }, signal);
-  await monitor.ask('object-add', describeBackend(machine, id, size), signal);
+  await monitor.ask('object-add', buildMemoryBackend(machine, id, size), signal);
   await monitor.ask('device_add', { driver: 'pc-dimm', memdev: id }, signal);
 }
 

@@ -18,12 +18,7 @@ import { choosePlatform } from './choose-platform.ts';
 import { findVmUnsupportedReason } from './find-accelerator.ts';
 import { findJail } from './find-jail.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
-import {
-  writeConfigDrive,
-  agentProgram,
-  describeAgentScripts,
-  writeIso,
-} from './guest/write-config-drive.ts';
+import { writeConfigDrive, agentProgram, buildAgentScripts, writeIso } from './guest/write-config-drive.ts';
 import { firmwareOf } from './hardware/board.ts';
 import { guestFiles } from './hardware/fixed-devices.ts';
 import { hasAgentLoader } from './hardware/version.ts';
@@ -162,7 +157,7 @@ export async function writeAgentLoader(
   if (!hasAgentLoader(spec)) return [];
   const share = join(home, guestFiles.loaderShare);
   const cd = join(home, guestFiles.loaderCd);
-  const scripts = { ...describeAgentScripts(spec), 'incus-agent': standIn, 'lxd-agent': standIn };
+  const scripts = { ...buildAgentScripts(spec), 'incus-agent': standIn, 'lxd-agent': standIn };
   await rm(share, { recursive: true, force: true });
   await mkdir(share);
   await copyFile(agentProgram, join(share, 'agent'));

@@ -2,20 +2,20 @@ import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { chooseAddressBits } from './cpu/address-bits.ts';
 import { formatCpuArgument, type Accelerator } from './cpu/cpu-model.ts';
-import { describeBoard } from './hardware/board.ts';
-import { describeFixedDevices, describePorts } from './hardware/fixed-devices.ts';
-import { describeMemory, type MemorySettings } from './hardware/memory.ts';
+import { buildBoardArgs } from './hardware/board.ts';
+import { buildFixedDeviceArgs, buildPciePortArgs } from './hardware/fixed-devices.ts';
+import { buildMemoryArgs, type MemorySettings } from './hardware/memory.ts';
 import {
-  countDescriptors,
-  describeNic,
-  describeTap,
-  fixedPorts,
+  countFileDescriptors,
+  buildNicDevice,
+  buildTapNetdev,
+  fixedPciePorts,
   listTapOptions,
   type TapSettings,
 } from './hardware/nics.ts';
 import { countQueues, isVersion1 } from './hardware/version.ts';
 import { nicsOf, type NicPciSlots } from './machine-shape.ts';
-import { describeRootDrive, type RootDrive } from './root-drive.ts';
+import { buildRootDriveConfig, type RootDrive } from './root-drive.ts';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 
@@ -65,13 +65,13 @@ export function describeLaunch(
     // Logs each pause and resume to qemu.log.
     ...['-msg', 'timestamp=on', '-trace', 'vm_state_notify'],
     ...['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
-    ...describeBoard(spec, { accelerator, cpuOption, nowMs }),
-    ...describeMemory(spec, settings, accelerator),
+    ...buildBoardArgs(spec, { accelerator, cpuOption, nowMs }),
+    ...buildMemoryArgs(spec, settings, accelerator),
     ...(addedMib === undefined ? [] : ['-incoming', 'defer']),
-    ...describePorts(fixedPorts + slots.length),
+    ...buildPciePortArgs(fixedPciePorts + slots.length),
     ...channels,
-    ...describeRootDrive(settings),
-    ...describeFixedDevices(spec),
+    ...buildRootDriveConfig(settings),
+    ...buildFixedDeviceArgs(spec),
     ...(isVersion1(spec) ? [] : ['-device', `vmgenid,guid=${toUuid(`${spec.uid} ${spec.diskId ?? ''}`)}`]),
     ...describeNics(spec, slots, taps),
     ...(hasTpm ? tpm : []),
@@ -80,17 +80,17 @@ export function describeLaunch(
 }
 
 function describeNics(spec: RuntimeSpec, slots: NicPciSlots, taps: TapSettings): readonly string[] {
-  const length = countDescriptors(taps);
+  const length = countFileDescriptors(taps);
   return nicsOf(spec).flatMap((nic, index) => {
     const numbers = Array.from({ length }, (_, at) => descriptors.firstTap + index * length + at);
-    const properties = Object.entries(describeTap(nic.id, taps, numbers)).map(
+    const properties = Object.entries(buildTapNetdev(nic.id, taps, numbers)).map(
       ([name, value]) => `${name}=${value === true ? 'on' : String(value)}`,
     );
     return [
       '-netdev',
       ['tap', ...properties].join(','),
       '-device',
-      JSON.stringify(describeNic(spec, nic, slots)),
+      JSON.stringify(buildNicDevice(spec, nic, slots)),
     ];
   });
 }

@@ -35,7 +35,7 @@ export function listRootDriveOptions({ device }: RootDrive): readonly string[] {
 }
 
 /** Always raw: a guest could write the header of another format to its own disk. */
-export function describeRootDrive({
+export function buildRootDriveConfig({
   device,
   isBuffered = false,
   hasIoUring = false,

@@ -31,10 +31,10 @@ describe('consensus/space/admission', () => {
     [['ok', 'low', 'full', 'ok', 'ok'], 'ok', []],
     [['ok', 'low', 'full', 'ok', 'gone'], 'low', ['n2', 'n3']],
   ];
-  for (const [[own = 'ok', ...others], level, short, heirs = []] of cases) {
+  for (const [[own = 'ok', ...others], level, short, successors = []] of cases) {
     it(`derives the disk space level ${level} from voters whose disks are ${[own, ...others].join(', ')}`, () => {
       const all = others.map((one, index) => voter(one, index + 1));
-      assert.deepEqual(evaluateAdmission(voter(own, 0), all), { level, short, heirs });
+      assert.deepEqual(evaluateAdmission(voter(own, 0), all), { level, short, successors });
     });
   }
 });

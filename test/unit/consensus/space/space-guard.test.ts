@@ -16,7 +16,7 @@ class Bench {
     ['n2', 'ok'],
     ['n3', 'ok'],
   ]);
-  readonly heirs: string[] = [];
+  readonly successors: string[] = [];
   leadingSinceMs: number | undefined = -Infinity;
   readonly announced: DiskLevel[] = [];
   report: DiskReport = this.#reportOf('ok');
@@ -44,7 +44,7 @@ class Bench {
       levels: () => this.followers,
       listVoters: () => Promise.resolve(['n1', 'n2', 'n3']),
       handOver: (to) => {
-        this.heirs.push(to);
+        this.successors.push(to);
         return Promise.resolve();
       },
     });
@@ -125,14 +125,14 @@ describe('consensus/space/space-guard', () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
     await bench.setOwn('low');
-    assert.deepEqual(bench.heirs, ['n3']);
+    assert.deepEqual(bench.successors, ['n3']);
     await bench.clock.advance(4_000);
-    assert.deepEqual(bench.heirs, ['n3']);
+    assert.deepEqual(bench.successors, ['n3']);
     await bench.clock.advance(2_000);
-    assert.deepEqual(bench.heirs, ['n3', 'n3']);
+    assert.deepEqual(bench.successors, ['n3', 'n3']);
     bench.followers.set('n2', 'ok');
     await bench.clock.advance(6_000);
-    assert.deepEqual(bench.heirs, ['n3', 'n3', 'n2']);
+    assert.deepEqual(bench.successors, ['n3', 'n3', 'n2']);
     await bench.guard.close();
   });
 

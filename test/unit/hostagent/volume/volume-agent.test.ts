@@ -14,7 +14,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
     volumes: { get: () => structuredClone(volume) },
     arrivingVolumes: { get: () => undefined },
     arrivals: { drop: () => undefined },
-    copies: { tidy: () => undefined },
+    copies: { removeUnneeded: () => undefined },
     clock: { now: () => 0 },
     events: { record: () => undefined },
     records: { get: () => host.record, put: (_id: string, record: VolumeRecord) => (host.record = record) },

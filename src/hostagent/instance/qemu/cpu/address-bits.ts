@@ -48,7 +48,7 @@ export function fitHotplugMib(memoryMib: number, addressBits: number): number {
 }
 
 /** Returns the properties of `-cpu` for a limit. */
-export function describeAddressLimit(addressBits: number | undefined): readonly string[] {
+export function buildAddressLimitArgs(addressBits: number | undefined): readonly string[] {
   return addressBits === undefined ? [] : ['host-phys-bits=on', `host-phys-bits-limit=${addressBits}`];
 }
 

@@ -1,5 +1,5 @@
 import { asObject, parseJson } from '../../../../base/json-object.ts';
-import { describeAddressLimit } from './address-bits.ts';
+import { buildAddressLimitArgs } from './address-bits.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
 
@@ -30,7 +30,7 @@ const maxFlags = 1_000;
 
 /** Returns the value of `-cpu`. */
 export function formatCpuArgument(choice: CpuChoice): string {
-  const limit = choice.accelerator === 'kvm' ? describeAddressLimit(choice.addressBits) : [];
+  const limit = choice.accelerator === 'kvm' ? buildAddressLimitArgs(choice.addressBits) : [];
   return [describeModel(choice), ...limit].join(',');
 }
 

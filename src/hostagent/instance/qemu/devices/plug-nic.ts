@@ -3,7 +3,7 @@ import type { NicSpec } from '../../../device/driver.ts';
 import { portScriptCommand, portUndoCommand } from '../../../network/port-script.ts';
 import { canUseVhost } from '../can-use-vhost.ts';
 import { ignoreAlreadyRemoved } from '../change-machine.ts';
-import { countDescriptors, describeNic, describeTap, listTapOptions } from '../hardware/nics.ts';
+import { countFileDescriptors, buildNicDevice, buildTapNetdev, listTapOptions } from '../hardware/nics.ts';
 import { countQueues } from '../hardware/version.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -25,10 +25,10 @@ export async function plugNic(
   if (!(await isPlugged(tools, nic.id, signal))) {
     await dropTap(monitor, nic.id, signal);
     const taps = { queues: countQueues(spec), hasVhost: await canUseVhost(spec, platform?.accelerator) };
-    const names = nameDescriptors(nic.id, countDescriptors(taps));
+    const names = nameDescriptors(nic.id, countFileDescriptors(taps));
     await monitor.hand('tap', nic.id, signal, listTapOptions(taps));
-    await monitor.ask('netdev_add', { type: 'tap', ...describeTap(nic.id, taps, names) }, signal);
-    await monitor.ask('device_add', describeNic(spec, nic, slots), signal);
+    await monitor.ask('netdev_add', { type: 'tap', ...buildTapNetdev(nic.id, taps, names) }, signal);
+    await monitor.ask('device_add', buildNicDevice(spec, nic, slots), signal);
   }
   await connectTap(tools, nic, signal);
 }

@@ -68,7 +68,7 @@ export async function writeConfigDrive(
   for (const [name, text] of Object.entries({
     ...cloudInit,
     'vendor-data': vendorData,
-    ...describeAgentScripts(spec),
+    ...buildAgentScripts(spec),
   }))
     await writeFile(join(directory, name), text);
   const sources = [directory, `agent=${agentProgram}`];
@@ -78,7 +78,7 @@ export async function writeConfigDrive(
 }
 
 /** The scripts that start the program `agent` in their directory, by file name. */
-export function describeAgentScripts({ devices }: RuntimeSpec): Readonly<Record<string, string>> {
+export function buildAgentScripts({ devices }: RuntimeSpec): Readonly<Record<string, string>> {
   return { 'start-agent': startAgent, 'mount-folders': buildGuestMountScript(devices, 1) };
 }
 

@@ -44,7 +44,7 @@ export function firmwareOf({ machine }: RuntimeSpec): (typeof firmware)[keyof ty
 }
 
 /** The chipset, the CPUs, the clock and the firmware. */
-export function describeBoard(
+export function buildBoardArgs(
   spec: RuntimeSpec,
   { accelerator, cpuOption, nowMs = 0 }: Board,
 ): readonly string[] {
@@ -66,7 +66,7 @@ export function describeBoard(
 }
 
 /** UEFI has its own driver for the VGA adapter, and a BIOS needs the ROM. */
-export function describeVga({ machine }: RuntimeSpec): string {
+export function buildVgaDeviceArg({ machine }: RuntimeSpec): string {
   return `VGA,addr=1,romfile=${machine?.hasBios === true ? seabios.vga : ''},xres=800,yres=600`;
 }
 

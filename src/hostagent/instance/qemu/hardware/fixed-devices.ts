@@ -1,7 +1,7 @@
 import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { deviceSlotCounts, bootIndexOf } from '../devices/bays.ts';
-import { describeVga } from './board.ts';
+import { buildVgaDeviceArg } from './board.ts';
 import { countQueues, hasAgentLoader, isVersion1 } from './version.ts';
 
 /** The file names in QEMU's jail. */
@@ -15,7 +15,7 @@ const loaderSerials = ['incus_agent', 'lxd_agent'];
 const toWords = (devices: readonly string[]): readonly string[] =>
   devices.flatMap((device) => ['-device', device]);
 
-export function describePorts(count: number): readonly string[] {
+export function buildPciePortArgs(count: number): readonly string[] {
   return toWords(
     Array.from({ length: count }, (_, port) => {
       const address = `${2 + Math.floor(port / 8)}.${port % 8}`;
@@ -25,7 +25,7 @@ export function describePorts(count: number): readonly string[] {
 }
 
 /** Returns the devices that every VM has. They use the drive `root` and the chardevs `agent` and `qga`. */
-export function describeFixedDevices(spec: RuntimeSpec): readonly string[] {
+export function buildFixedDeviceArgs(spec: RuntimeSpec): readonly string[] {
   const named = hasAgentLoader(spec) ? loaderPorts : [];
   const root = `drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')}`;
   return [
@@ -37,7 +37,7 @@ export function describeFixedDevices(spec: RuntimeSpec): readonly string[] {
       'virtserialport,chardev=qga,name=org.qemu.guest_agent.0',
       ...named.map((name) => `virtserialport,name=${name}`),
       'virtio-rng-pci,bus=port3',
-      describeVga(spec),
+      buildVgaDeviceArg(spec),
       'virtio-tablet-pci,addr=4',
       `virtio-scsi-pci,id=scsi,addr=5,num_queues=${countQueues(spec)}`,
       isVersion1(spec)

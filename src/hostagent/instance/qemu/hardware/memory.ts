@@ -19,12 +19,12 @@ export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
 }
 
 /** Describes a memory backend. It is shared memory, because virtiofsd needs that, and a directory can be attached at any time. */
-export function describeBackend(machine: RuntimeSpec['machine'], id: string, size: number): object {
+export function buildMemoryBackend(machine: RuntimeSpec['machine'], id: string, size: number): object {
   const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
   return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };
 }
 
-export function describeMemory(
+export function buildMemoryArgs(
   spec: RuntimeSpec,
   { addedMib = [], hotplugMib = hotplugLimits.memoryBytes / mebibyte }: MemorySettings,
   accelerator: Accelerator,
@@ -33,7 +33,7 @@ export function describeMemory(
   const baseBytes =
     spec.machine?.hasHugePages === true ? baseMib * mebibyte : sizeMainMemory(baseMib, accelerator);
   const backend = (id: string, bytes: number): string =>
-    JSON.stringify(describeBackend(spec.machine, id, bytes));
+    JSON.stringify(buildMemoryBackend(spec.machine, id, bytes));
   return [
     ...['-object', backend('pc.ram', baseBytes), '-machine', 'memory-backend=pc.ram'],
     ...[

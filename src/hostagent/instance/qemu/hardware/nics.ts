@@ -4,7 +4,7 @@ import type { NicPciSlots } from '../machine-shape.ts';
 import { countQueues } from './version.ts';
 
 // With four PCIe ports before it, the first NIC is named enp5s0, which is the name that LXD's images configure.
-export const fixedPorts = 4;
+export const fixedPciePorts = 4;
 
 /** How the host serves the NICs of a VM. */
 export interface TapSettings {
@@ -12,12 +12,12 @@ export interface TapSettings {
   readonly hasVhost: boolean;
 }
 
-export function describeNic(
+export function buildNicDevice(
   spec: Pick<RuntimeSpec, 'machine'>,
   { id, hwaddr, mtu }: NicSpec,
   slots: NicPciSlots,
 ): object {
-  const bus = `port${fixedPorts + slots.indexOf(id)}`;
+  const bus = `port${fixedPciePorts + slots.indexOf(id)}`;
   const queues = countQueues(spec);
   return {
     driver: 'virtio-net-pci',
@@ -39,12 +39,12 @@ export function listTapOptions({ queues, hasVhost }: TapSettings): readonly stri
 }
 
 /** A tap has one descriptor per queue, followed by as many vhost-net descriptors. */
-export function countDescriptors({ queues, hasVhost }: TapSettings): number {
+export function countFileDescriptors({ queues, hasVhost }: TapSettings): number {
   return hasVhost ? 2 * queues : queues;
 }
 
 /** The arguments of a netdev, given the numbers or names of its descriptors. */
-export function describeTap(
+export function buildTapNetdev(
   id: string,
   { queues, hasVhost }: TapSettings,
   descriptors: readonly (number | string)[],

@@ -111,12 +111,12 @@ describe('consensus/store/leading/start-leader-term', () => {
     const { term } = await taking;
     assert.equal(successor.revision, 1);
     await new LogTable({ term, database: bench.database.connection(), clock }).release();
-    const successor = new StoreState(() => 0);
+    const next = new StoreState(() => 0);
     assert.equal(
-      (await startLeaderTerm(bench.database.connection(), successor, { clock, leaseMs: 100 })).isReleased,
+      (await startLeaderTerm(bench.database.connection(), next, { clock, leaseMs: 100 })).isReleased,
       true,
     );
-    assert.equal(successor.revision, 1);
+    assert.equal(next.revision, 1);
   });
 
   it('writes a batch as one statement', async () => {

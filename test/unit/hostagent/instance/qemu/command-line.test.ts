@@ -7,7 +7,7 @@ import { vhostPreservesNicFeatures } from '../../../../../src/hostagent/instance
 import { assignDeviceSlots } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
 import { digestHardware } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
 import { describeLaunch, type LaunchSettings } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
-import { describeRootDrive } from '../../../../../src/hostagent/instance/qemu/root-drive.ts';
+import { buildRootDriveConfig } from '../../../../../src/hostagent/instance/qemu/root-drive.ts';
 import { resolveMachine } from '../../../../../src/hostagent/instance/spec/resolve-machine.ts';
 import { translateInstance } from '../../../../../src/lxd/translate-instance.ts';
 import { buildInstance } from '../../../../support/build-objects.ts';
@@ -78,7 +78,7 @@ ${[0, 1, 2, 3, 4].map((at) => port(`port${at}`, at + 1, `2.${at}`)).join('\n')}
 -chardev socket,id=agent,fd=103,server=on,wait=off
 -chardev socket,id=qga,fd=104,server=on,wait=off
 -mon chardev=monitor,mode=control
-${describeRootDrive({}).join(' ')}
+${buildRootDriveConfig({}).join(' ')}
 -drive if=none,id=config,format=raw,readonly=on,file=/config.iso
 -device virtio-blk-pci,bus=port1,drive=config,serial=config,num-queues=1
 -device virtio-serial-pci,bus=port2,max_ports=3
