@@ -1,4 +1,5 @@
-import { instances } from '../../../src/api/generated/resources.ts';
+import { isWitness } from '../../../src/api/cluster/witness.ts';
+import { instances, members as memberResource } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { grantedPath } from '../scene.ts';
 import { members } from '../world.ts';
@@ -8,12 +9,14 @@ export const connect = defineAction({
   perSecond: 0.5,
   choose: (random) => ({ member: random.pick(members) }),
   async perform({ member }, { world, observer, recording: { probes } }) {
-    probes.push({
-      atMs: performance.now(),
-      kind: 'forward',
-      name: member,
-      isReached: await world.askForward(member),
-    });
+    // A witness has no networks.
+    if (!isWitness(observer.get(memberResource, member)))
+      probes.push({
+        atMs: performance.now(),
+        kind: 'forward',
+        name: member,
+        isReached: await world.askForward(member),
+      });
     for (const instance of observer.list(instances)) {
       const atMs = performance.now();
       const isReached = await world.isExposed(instance);
