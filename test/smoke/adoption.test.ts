@@ -57,7 +57,7 @@ describe("smoke: a host that runs Debian's LXD", function () {
     await client('snapshot create muster:plain first');
     await client('file delete muster:plain/note');
     await client('copy --mode relay muster:plain local:plain');
-    await client('copy --mode relay local:plain muster:back');
+    await client('copy --mode relay local:plain muster:back --storage local');
     await client('snapshot restore muster:back first');
     assert.match(await client('file pull muster:back/note -'), /to Incus and back/);
   });
