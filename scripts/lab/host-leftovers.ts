@@ -9,7 +9,7 @@ import { onHostOf } from './member-process.ts';
 import { endProcess, findProcessesIn, findProcessesOf } from './processes.ts';
 import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
-import { noteShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
+import { recordShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
 import { buildHostAgentPaths } from '../../src/hostagent/host-agent-paths.ts';
 import { isAccessible } from '../../src/base/is-accessible.ts';
 
@@ -26,7 +26,7 @@ export async function stopInstances(member: LabMember): Promise<void> {
       .map((entry) => stopContainer(member, lxcPath, entry.name)),
   );
   const { records } = buildHostAgentPaths(member.dataDirectory);
-  if (await isAccessible(records)) await noteShutdown(records);
+  if (await isAccessible(records)) await recordShutdown(records);
 }
 
 async function stopContainer(member: LabMember, lxcPath: string, name: string): Promise<void> {

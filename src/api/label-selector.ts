@@ -23,7 +23,10 @@ export function labelOf(labels: Labels, key: string): string | undefined {
 }
 
 /** As in Kubernetes, all requirements of the selector must match, and an empty selector matches everything. */
-export function selects({ matchLabels = {}, matchExpressions }: LabelSelector, labels: Labels): boolean {
+export function matchesSelector(
+  { matchLabels = {}, matchExpressions }: LabelSelector,
+  labels: Labels,
+): boolean {
   for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false;
   if (matchExpressions === undefined) return true;
   return matchExpressions.every(({ key, operator, values }: Requirement) => {

@@ -27,8 +27,8 @@ export interface PlanChange {
 }
 
 /** The levels of a plan's effects, in ascending order of severity. */
-export const planLevels = ['none', 'changes', 'disruption', 'data-loss', 'failure'] as const;
-export type PlanLevel = (typeof planLevels)[number];
+export const planSeverities = ['none', 'changes', 'disruption', 'data-loss', 'failure'] as const;
+export type PlanSeverity = (typeof planSeverities)[number];
 
 const effectLevels = {
   Create: 'changes',
@@ -44,7 +44,7 @@ const effectLevels = {
   DoesNotFit: 'failure',
   Blocked: 'failure',
   Refused: 'failure',
-} as const satisfies Readonly<Record<string, PlanLevel>>;
+} as const satisfies Readonly<Record<string, PlanSeverity>>;
 
 export type EffectType = keyof typeof effectLevels;
 
@@ -81,7 +81,7 @@ export interface Plan {
   readonly apiVersion: string;
   readonly kind: string;
   /** The level of the most severe effect. */
-  readonly level: PlanLevel;
+  readonly level: PlanSeverity;
   /** The number of objects with each effect, including the hidden ones. */
   readonly counts: EffectCounts;
   readonly objects: readonly PlannedObject[];
@@ -90,12 +90,12 @@ export interface Plan {
   readonly warnings: readonly string[];
 }
 
-export function levelOfEffects(types: readonly EffectType[]): PlanLevel {
-  return planLevels.findLast((level) => types.some((type) => effectLevels[type] === level)) ?? 'none';
+export function severityOfEffects(types: readonly EffectType[]): PlanSeverity {
+  return planSeverities.findLast((level) => types.some((type) => effectLevels[type] === level)) ?? 'none';
 }
 
-export function exceedsLevel(level: PlanLevel, allowed: PlanLevel): boolean {
-  return planLevels.indexOf(level) > planLevels.indexOf(allowed);
+export function exceedsSeverity(level: PlanSeverity, allowed: PlanSeverity): boolean {
+  return planSeverities.indexOf(level) > planSeverities.indexOf(allowed);
 }
 
 export const effectLabels: Readonly<Record<EffectType, string>> = {

@@ -15,8 +15,13 @@ import type { WritableStore } from '../consensus/store/writable-store.ts';
 import { type AuditOptions, createAuditLog, noAuditLog } from './audit/audit-log.ts';
 import { createTokenAuthenticator } from './authn/bearer-token.ts';
 import { createCertificateAuthenticator, keyFingerprint } from './authn/client-certificate.ts';
-import { createIdentities } from './authn/identities.ts';
-import { withLinkAuthentication, createLinks, type Links, serverNameOf } from './authn/links.ts';
+import { createIdentityCache } from './authn/identities.ts';
+import {
+  withLinkAuthentication,
+  createClusterLinkCache,
+  type ClusterLinkCache,
+  serverNameOf,
+} from './authn/links.ts';
 import { createOidcIssuer } from './authn/oidc.ts';
 import { createOidcSettings } from './authn/oidc-settings.ts';
 import { createServiceAccountTokens, type TokenKeys } from './authn/service-account-tokens.ts';
@@ -26,7 +31,7 @@ import { anonymousUser, type User } from './authn/user.ts';
 import { createAuthorizer } from './authz/authorizer.ts';
 import { withMemberSecretAccess } from './authz/member-reads.ts';
 import { createPolicyCache } from './authz/policy-cache.ts';
-import { createDiscovery } from './discovery/answer-discovery.ts';
+import { createDiscovery } from './discovery/discovery.ts';
 import { createFlowControl } from './flow/flow-control.ts';
 import { TenantWriteLimits } from './flow/tenant-write-limits.ts';
 import type { ExtraRoute } from './paths/extra-route.ts';
@@ -35,7 +40,7 @@ import { createOpenApiHandler } from './paths/open-api.ts';
 import { createIndexHandler, createMetricsHandler, createVersionHandler } from './paths/path-handler.ts';
 import { createApiMetrics } from './metrics/api-metrics.ts';
 import type { Planner } from './planner.ts';
-import { createAuditQuery, type OtherMembers } from './queries/audit-events.ts';
+import { createAuditQuery, type OtherMembersClient } from './queries/audit-events.ts';
 import { createPermissionsQuery } from './queries/permissions.ts';
 import { createUsagesQuery, type ReadSamples } from './queries/usages.ts';
 import { createQuotas } from './quota/quotas.ts';
@@ -101,7 +106,7 @@ export interface ApiServerDeps {
   /** The audit log's location and policy. Absent disables auditing. */
   readonly audit?: AuditOptions;
   /** Used to read the other members' audit logs. */
-  readonly otherMembers?: OtherMembers;
+  readonly otherMembers?: OtherMembersClient;
   /** Additional checks of `/readyz`, by name. */
   readonly healthChecks?: Readonly<Record<string, HealthCheck>>;
   /** Returns why this member is Blocked, if it is. It then serves only the cluster's own components. */
@@ -160,7 +165,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
   const { clock } = deps;
   const logger = deps.logger.child({ part: 'apiserver', member: deps.memberName });
   const stopping = new AbortController();
-  const links = createLinks(deps.store);
+  const links = createClusterLinkCache(deps.store);
   let lxd: LxdHandler | undefined;
   const shared: ControllerDeps & ListenerDeps = {
     ...buildShared({ ...deps, logger }, links, stopping.signal),
@@ -251,7 +256,7 @@ function exposeCertificates(
 
 function createServer(
   { authorities, tls, outward }: ApiServerDeps,
-  links: Links,
+  links: ClusterLinkCache,
   logger: Logger,
 ): { server: Http2SecureServer; shown: ServingCertificates } {
   // Provides the acceptable issuer names for client certificates. The names do not change when the CA is rotated.
@@ -288,7 +293,7 @@ function createServer(
   return { server, shown };
 }
 
-function isOfRevokedLink(socket: PeerCertificateSource, links: Links): boolean {
+function isOfRevokedLink(socket: PeerCertificateSource, links: ClusterLinkCache): boolean {
   const serverName = serverNameOf(socket);
   return parseLinkServerName(serverName) !== undefined && links.answering(serverName) === undefined;
 }
@@ -304,7 +309,7 @@ function hasGoodLogin(socket: PeerCertificateSource, { authenticate }: ListenerD
 /** Builds the dependencies that this member's request handlers and controllers share. */
 function buildShared(
   deps: ApiServerDeps,
-  links: Links,
+  links: ClusterLinkCache,
   stopping: AbortSignal,
 ): ControllerDeps & Omit<ListenerDeps, 'connectAs' | 'findLxd'> {
   const { store, clock, logger, authorities, subresources = [] } = deps;
@@ -359,9 +364,9 @@ function buildShared(
 }
 
 /** Builds the authenticators. */
-function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) {
+function buildLogins(deps: ApiServerDeps, links: ClusterLinkCache, registry: KindRegistry) {
   const { store, clock, logger, tokenKeys } = deps;
-  const identities = createIdentities(store);
+  const identities = createIdentityCache(store);
   const tokens = createServiceAccountTokens(tokenKeys, { store, clock });
   const oidcSettings = createOidcSettings(store);
   const oidc = createOidcIssuer({ settings: oidcSettings, clock, logger });

@@ -13,7 +13,7 @@ import { rbacGroup } from './authz/policy-rule.ts';
 import { attributesOf } from './authz/request-attributes.ts';
 import { type FlowControl, levelOf } from './flow/flow-control.ts';
 import { negotiateResponseFormat } from './http/accept.ts';
-import { type HttpResponse, jsonResponse, unknownPathResponse } from './http/answer.ts';
+import { type HttpResponse, jsonResponse, unknownPathResponse } from './http/response.ts';
 import { type Exchange, headerOf } from './http/exchange.ts';
 import type { RequestInfo, ResourceRequest } from './http/request-info.ts';
 import { checkTimeout } from './http/request-timeout.ts';
@@ -23,14 +23,14 @@ import type { PathHandler } from './paths/path-handler.ts';
 import type { Query } from './queries/query.ts';
 import type { InitialSync } from './registry/fresh-state.ts';
 import type { ResourceKind } from './registry/resource-kind.ts';
-import { isReview } from './reviews/answer-review.ts';
+import { isReview } from './reviews/serve-access-review.ts';
 import { type DispatchDeps, dispatch } from './verbs/dispatch.ts';
 import type { ResourceContext } from './verbs/resource-context.ts';
 import { renderVerbResult } from './verbs/render-verb-result.ts';
 import { isEntryPage, refuseCrossSite } from './web/cross-site.ts';
-import { identify, type IdentifyDeps } from './web/identify.ts';
+import { authenticateSender, type AuthenticateDeps } from './web/authenticate-sender.ts';
 
-export interface RequestDeps extends DispatchDeps, Pick<IdentifyDeps, 'authenticate' | 'sessions'> {
+export interface RequestDeps extends DispatchDeps, Pick<AuthenticateDeps, 'authenticate' | 'sessions'> {
   readonly flow: FlowControl;
   readonly audit: AuditLog;
   readonly firstSight: InitialSync;
@@ -112,7 +112,7 @@ function isAboutState({ path }: RequestInfo): boolean {
 
 async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promise<User> {
   const { request, log } = exchange;
-  const { user, session } = await identify(exchange, deps);
+  const { user, session } = await authenticateSender(exchange, deps);
   log.sender = user;
   if (session !== undefined) log.session = session.metadata.name;
   const other = impersonate(user, request, deps.authorizer);

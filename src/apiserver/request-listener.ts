@@ -8,7 +8,7 @@ import { createEventLoopYielder } from '../base/pacer.ts';
 import { createBodyBudget } from './flow/body-budget.ts';
 import { tooManyRequests } from './flow/flow-control.ts';
 import { type RequestDeps, handleRequest } from './handle-request.ts';
-import { type HttpResponse, send, statusResponse } from './http/answer.ts';
+import { type HttpResponse, sendResponse, statusResponse } from './http/response.ts';
 import { redactHostPathsInStatus, internalError, statusOfError } from './http/error-status.ts';
 import { type AnyRequest, type AnyResponse, type Exchange, abortResponse } from './http/exchange.ts';
 import { readTimeoutMs } from './http/request-timeout.ts';
@@ -64,7 +64,7 @@ export function createRequestListener(
   const handle = async (exchange: Exchange): Promise<Handled> => {
     try {
       const answered = await handleRequest(exchange, deps);
-      if (answered !== undefined) await send(exchange, answered);
+      if (answered !== undefined) await sendResponse(exchange, answered);
       return { code: answered?.code ?? exchange.response.statusCode, answered };
     } catch (error) {
       return refuse(exchange, error);
@@ -149,7 +149,7 @@ function createRefuser({ hideHostPaths, logger }: ListenerDeps): Refuser {
     const refusal = statusResponse(
       redactHostPathsInStatus(status ?? internalError(exchange.auditId), exchange, hideHostPaths),
     );
-    await send(exchange, refusal);
+    await sendResponse(exchange, refusal);
     return { code: refusal.code, answered: refusal };
   };
 }

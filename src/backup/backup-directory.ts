@@ -9,7 +9,7 @@ import type { Chunks, BackupStore } from './backup-store.ts';
 
 const labelFile = 'backup.json';
 const indexFile = 'index.json';
-export const storeFile = 'store.tar';
+export const storeArchiveName = 'store.tar';
 /** Matches every file that Muster writes into a backup's directory, except its summary (`backup.json`, the label). */
 const ownFile =
   /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;

@@ -4,8 +4,8 @@ import { ignoreReasons } from '../api/api-error.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { resourcePath } from '../api/resource.ts';
-import { sendContent } from '../runtime/send-content.ts';
-import { nameDiskFile, storeFile, type BackupDirectory } from './backup-directory.ts';
+import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
+import { nameDiskFile, storeArchiveName, type BackupDirectory } from './backup-directory.ts';
 import {
   nameResticFile,
   type BackupHeader,
@@ -14,7 +14,7 @@ import {
   type BackupItem,
 } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
-import { openImage, openSnapshot, requireMemberEndpoint, type ContentDeps } from './open-content.ts';
+import { openImage, openSnapshot, requireMemberEndpoint, type DiskStreamDeps } from './open-content.ts';
 import type { Repository } from './restic/repository.ts';
 import { saveContent, type SavedContent, type SaveProgressOptions } from './restic/save-content.ts';
 import { findUnchangedImage } from './shared-images.ts';
@@ -57,7 +57,7 @@ export interface DiskBackupStatusLine {
   readonly failure?: string;
 }
 
-export function createFullWriter(deps: ContentDeps, directory: BackupDirectory): BackupWriter {
+export function createFullWriter(deps: DiskStreamDeps, directory: BackupDirectory): BackupWriter {
   async function save(
     file: string,
     chunks: Chunks,
@@ -70,7 +70,7 @@ export function createFullWriter(deps: ContentDeps, directory: BackupDirectory):
   return {
     // Save one file at a time, because each upload to S3 may buffer a large part in memory.
     isConcurrent: false,
-    saveStore: (archive, transfer) => save(storeFile, Readable.from([archive]), transfer),
+    saveStore: (archive, transfer) => save(storeArchiveName, Readable.from([archive]), transfer),
     async saveItem(subject, snapshot, transfer) {
       const { signal } = transfer;
       const { chunks, metadataBytes } = await (snapshot
@@ -82,7 +82,7 @@ export function createFullWriter(deps: ContentDeps, directory: BackupDirectory):
 }
 
 export function createIncrementalWriter(
-  deps: ContentDeps,
+  deps: DiskStreamDeps,
   { repository, label, created, savedImages, warn }: IncrementalOrder,
 ): BackupWriter {
   const relayed = new Set<string | undefined>();
@@ -90,7 +90,11 @@ export function createIncrementalWriter(
     isConcurrent: true,
     async saveStore(archive, transfer) {
       await created;
-      return saveContent(repository, { label, file: storeFile, chunks: Readable.from([archive]) }, transfer);
+      return saveContent(
+        repository,
+        { label, file: storeArchiveName, chunks: Readable.from([archive]) },
+        transfer,
+      );
     },
     async saveItem(subject, snapshot, transfer) {
       await created;
@@ -113,14 +117,14 @@ export function createIncrementalWriter(
 
 /** Returns undefined if the snapshot's member cannot reach the destination. */
 async function askMemberToSend(
-  deps: ContentDeps,
+  deps: DiskStreamDeps,
   { metadata, status }: Snapshot,
   { signal, onProgress }: SaveProgressOptions,
   warn: (warning: DiskWarning) => void,
 ): Promise<SavedContent | undefined> {
   const member = status?.member ?? '';
   const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
-  const response = await sendContent(
+  const response = await sendStreamingRequest(
     await requireMemberEndpoint(deps, member, signal),
     request,
     signal,

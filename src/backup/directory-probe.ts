@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 
 const answerMs = 60_000;
 
@@ -27,7 +27,7 @@ export function createDirectoryProbe(clock: Clock, ask: (directory: string) => P
         `waiting for the directory ${asked.directory}`,
         signal,
       );
-      await orAborted(asked.answer, deadline.signal);
+      await raceWithAbort(asked.answer, deadline.signal);
     }
   };
 }

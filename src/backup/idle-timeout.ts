@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import { repeat } from '../base/repeat.ts';
 
 const stillMinutes = 15;
@@ -23,7 +23,7 @@ export async function withIdleTimeout<T>(
   };
   const cancel = repeat(clock, () => minuteMs, count);
   try {
-    return await orAborted(
+    return await raceWithAbort(
       work(() => (minutes = 0), signal),
       signal,
     );

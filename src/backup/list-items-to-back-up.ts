@@ -5,7 +5,7 @@ import type { Profile } from '../api/generated/profile.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { backupLabel } from '../api/cluster/backup.ts';
 import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
-import { selects } from '../api/label-selector.ts';
+import { matchesSelector } from '../api/label-selector.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, instanceFinalizer, systemNamespace, volumeFinalizer } from '../api/names.ts';
 import { isDrillNamespace } from '../api/cluster/drill.ts';
@@ -57,7 +57,7 @@ function select(
 ): Omit<Objects, 'profiles'> {
   const { matchLabels = {}, matchExpressions = [] } = selector;
   const matches = ({ metadata: { namespace = defaultNamespace, labels = {} } }: KubernetesObject): boolean =>
-    (namespaces?.includes(namespace) ?? true) && selects({ matchLabels, matchExpressions }, labels);
+    (namespaces?.includes(namespace) ?? true) && matchesSelector({ matchLabels, matchExpressions }, labels);
   const instances = all.instances.filter(matches);
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));
   const attached = new Set(

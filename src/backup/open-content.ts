@@ -6,34 +6,34 @@ import { metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { Clock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { sendContent } from '../runtime/send-content.ts';
+import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
 import type { BackupSubject } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 
-export interface ContentDeps {
+export interface DiskStreamDeps {
   readonly clusterApi: ClusterApi;
   /** Returns a member's API endpoint, or undefined if it is not a member. */
   readonly findEndpoint: (member: string) => ApiEndpoint | undefined;
   readonly clock: Clock;
 }
 
-export interface Content {
+export interface DiskStream {
   readonly chunks: Chunks;
   readonly metadataBytes: number | undefined;
 }
 
 /** Opens the image's content on the first member that can serve it. */
 export async function openImage(
-  deps: ContentDeps,
+  deps: DiskStreamDeps,
   { namespace, name }: BackupSubject,
   signal: AbortSignal,
-): Promise<Content> {
+): Promise<DiskStream> {
   const { status } = (await deps.clusterApi.get(images, { namespace, name }, signal)) ?? {};
   const path = `${resourcePath(images, { namespace, name })}/content`;
   let failure: unknown = new Error('no member has it');
   for (const holder of status?.members?.filter(({ state }) => state === 'Ready') ?? []) {
     try {
-      const chunks = await sendContent(
+      const chunks = await sendStreamingRequest(
         await requireMemberEndpoint(deps, holder.name, signal),
         { method: 'GET', path },
         signal,
@@ -47,13 +47,13 @@ export async function openImage(
 }
 
 export async function openSnapshot(
-  deps: ContentDeps,
+  deps: DiskStreamDeps,
   { metadata, status }: Snapshot,
   signal: AbortSignal,
   compression?: 'none',
-): Promise<Content> {
+): Promise<DiskStream> {
   const path = `${resourcePath(snapshots, metadata)}/content${compression ? `?compression=${compression}` : ''}`;
-  const response = await sendContent(
+  const response = await sendStreamingRequest(
     await requireMemberEndpoint(deps, status?.member ?? '', signal),
     { method: 'GET', path },
     signal,
@@ -63,7 +63,7 @@ export async function openSnapshot(
 
 /** Throws if the member is offline. */
 export async function requireMemberEndpoint(
-  { clusterApi, findEndpoint }: ContentDeps,
+  { clusterApi, findEndpoint }: DiskStreamDeps,
   name: string,
   signal: AbortSignal,
 ): Promise<ApiEndpoint> {

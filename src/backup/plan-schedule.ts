@@ -2,7 +2,7 @@ import { explainInactiveSchedule } from '../api/cluster/backup.ts';
 import { lacksFeature } from '../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
-import { findDueMs, parseSchedule } from '../api/formats/schedule.ts';
+import { findScheduledTimeMs, parseSchedule } from '../api/formats/schedule.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
@@ -10,11 +10,11 @@ import { withoutTenantText } from '../api/tenant-text.ts';
 import { mebibyte } from '../base/sizes.ts';
 import { listMissingBackupItems, type BackupHeader } from './backup-index.ts';
 import type { LockStatus } from './lock/lock-backups.ts';
-import type { TakenBackup } from './take-backup.ts';
+import type { CompletedBackup } from './take-backup.ts';
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
 
-export interface FinishedRun extends TakenBackup {
+export interface FinishedRun extends CompletedBackup {
   /** Present if the schedule locks its backups. */
   readonly lock?: Error | (LockStatus & { readonly to: string });
 }
@@ -97,7 +97,7 @@ export function buildStatusAfterRun(
   return complete(stored, status, nowMs);
 }
 
-function describeReading({ index, warning }: TakenBackup): string {
+function describeReading({ index, warning }: CompletedBackup): string {
   if (warning !== undefined) return `; warning: ${warning}`;
   const skippedBytes = index.items.reduce(
     (sum, { sizeBytes, restic }) => sum + sizeBytes - (restic?.pieces?.readBytes ?? sizeBytes),
@@ -150,7 +150,7 @@ function complete(
   }
   const isDue = parseSchedule(schedule, metadata.uid ?? '');
   const after = (ms: number | undefined) =>
-    ms === undefined || schedule === '' ? undefined : findDueMs(isDue, ms, 1);
+    ms === undefined || schedule === '' ? undefined : findScheduledTimeMs(isDue, ms, 1);
   const format = (ms: number | undefined) => (ms === undefined ? undefined : formatTimestamp(ms));
   status.nextRunAt = suspend ? undefined : format(after(nowMs));
   // The overdue time is set even for a suspended schedule, because its backups still age.

@@ -3,7 +3,7 @@ import { hasFeature } from '../api/cluster/features.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource, clusters } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import { atMostEvery } from '../base/at-most-every.ts';
+import { throttle } from '../base/throttle.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
@@ -168,7 +168,7 @@ async function tryLocking(
   order: Omit<LockRequest, 'nowMs'>,
   parent: AbortSignal,
 ): Promise<Error | LockStatus> {
-  const notify = atMostEvery(clock, reportAgainMs, order.report);
+  const notify = throttle(clock, reportAgainMs, order.report);
   const lock = async (moved: () => void, signal: AbortSignal): Promise<LockStatus> => {
     const nowMs = await requireVersionedStore(order.backupStore).requireObjectLock(signal);
     return lockBackups({ ...order, nowMs, report: (message) => notify(message).then(moved) }, signal);

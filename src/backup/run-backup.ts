@@ -22,10 +22,10 @@ import {
 } from './restic/repository.ts';
 import { listExpired } from './retention.ts';
 import { listImageSnapshots, listSavedImages } from './shared-images.ts';
-import { takeBackup, type BackupRequest, type TakenBackup, type TakeBackupDeps } from './take-backup.ts';
+import { takeBackup, type BackupRequest, type CompletedBackup, type TakeBackupDeps } from './take-backup.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface Run extends Pick<BackupRequest, 'report'> {
+export interface BackupRun extends Pick<BackupRequest, 'report'> {
   readonly place: RepositoryLocation;
   readonly spec: Omit<BackupScheduleSpec, 'to'>;
   /** The summary (`backup.json`) of the backup to write, still marked as unfinished. */
@@ -40,7 +40,11 @@ export interface Run extends Pick<BackupRequest, 'report'> {
 }
 
 /** Writes one backup, and then removes those that have expired. */
-export async function runBackup(deps: TakeBackupDeps, run: Run, signal: AbortSignal): Promise<TakenBackup> {
+export async function runBackup(
+  deps: TakeBackupDeps,
+  run: BackupRun,
+  signal: AbortSignal,
+): Promise<CompletedBackup> {
   const { place, spec, report, warn } = run;
   const inTime = <T>(act: (work: ResticOperationOptions) => Promise<T>): Promise<T> =>
     withIdleTimeout(deps.clock, (moved, until) => act({ signal: until, onProgress: moved }), signal);

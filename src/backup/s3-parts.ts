@@ -13,7 +13,7 @@ export interface PartLimits {
 /** S3 allows 10,000 parts, which makes 1.6 TiB. */
 const s3Limits: PartLimits = { smallBytes: 16 * mebibyte, largeBytes: 168 * mebibyte, maxParts: 10_000 };
 
-export interface Part {
+export interface UploadPart {
   /** The part's content. The buffer is valid only until the next part is requested. */
   readonly bytes: Buffer;
   readonly isLast: boolean;
@@ -23,7 +23,7 @@ export interface Part {
  * Yields parts that all have the same size but the last, as Cloudflare R2 requires. The length of the stream is unknown, so
  * one large part is read ahead before the size is chosen.
  */
-export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGenerator<Part> {
+export async function* splitIntoParts(chunks: Chunks, limits = s3Limits): AsyncGenerator<UploadPart> {
   const { smallBytes, largeBytes, maxParts } = limits;
   let buffer = Buffer.allocUnsafe(smallBytes);
   let filled = 0;

@@ -3,7 +3,7 @@ import { S3mini, type UploadPart } from 's3mini';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import { createS3Fetch } from './s3-fetch.ts';
 import { openObjectLock } from './s3-object-lock.ts';
-import { cutIntoParts } from './s3-parts.ts';
+import { splitIntoParts } from './s3-parts.ts';
 import type { BucketAccess, ByteRange, Chunks, BackupStore } from './backup-store.ts';
 import { withS3Retries, statusOf } from './s3-retry.ts';
 import { defaultRegion } from './s3-sign.ts';
@@ -119,7 +119,7 @@ async function upload(
   let uploadId: string | undefined;
   let sizeBytes = 0;
   try {
-    for await (const { bytes, isLast } of cutIntoParts(chunks)) {
+    for await (const { bytes, isLast } of splitIntoParts(chunks)) {
       if (uploadId === undefined && isLast) {
         await (await withS3Retries(() => bucket.putObject(key, bytes), signal)).body?.cancel();
         return;

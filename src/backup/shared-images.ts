@@ -2,7 +2,7 @@
 import { images } from '../api/generated/resources.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import type { BackupIndex, BackupItem, BackupHeader, BackupSubject } from './backup-index.ts';
-import type { ContentDeps } from './open-content.ts';
+import type { DiskStreamDeps } from './open-content.ts';
 import type { Repository, RepositoryLocation, ResticOperationOptions } from './restic/repository.ts';
 import type { SavedContent } from './restic/save-content.ts';
 
@@ -35,7 +35,7 @@ export async function listSavedImages(
 }
 
 export async function findUnchangedImage(
-  { clusterApi }: ContentDeps,
+  { clusterApi }: DiskStreamDeps,
   savedImages: readonly BackupItem[],
   subject: BackupSubject,
   signal: AbortSignal,

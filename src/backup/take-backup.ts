@@ -17,18 +17,18 @@ import {
 import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
-import { groupSubjects, type Group, interleaveByNamespace } from './capture/group-subjects.ts';
+import { groupSubjects, type ConsistencyGroup, interleaveByNamespace } from './capture/group-subjects.ts';
 import {
   isDiskAlreadyDeleted,
   listItemsToBackUp,
   type Selection,
   type ItemToBackUp,
 } from './list-items-to-back-up.ts';
-import type { ContentDeps } from './open-content.ts';
+import type { DiskStreamDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 
-export interface TakeBackupDeps extends ContentDeps {
+export interface TakeBackupDeps extends DiskStreamDeps {
   readonly packStore: (signal: AbortSignal) => Promise<Chunks>;
   /** Restores the store into a temporary database, to verify it. Throws if that fails. */
   readonly tryStore: (archive: Buffer) => Promise<void>;
@@ -42,7 +42,7 @@ export interface BackupRequest {
   readonly report: (message: string) => Promise<void>;
 }
 
-export interface TakenBackup {
+export interface CompletedBackup {
   readonly label: BackupHeader;
   readonly index: BackupIndex;
   /** What the operator must know although the backup is sound. */
@@ -120,7 +120,7 @@ async function saveGroups(
   {
     groups,
     progress: { atStart, total, items, missing },
-  }: { readonly groups: readonly Group[]; readonly progress: Progress },
+  }: { readonly groups: readonly ConsistencyGroup[]; readonly progress: Progress },
   signal: AbortSignal,
 ): Promise<void> {
   for (const group of groups) {
@@ -160,7 +160,7 @@ interface Captured {
 
 async function capture(
   deps: TakeBackupDeps,
-  group: Group,
+  group: ConsistencyGroup,
   schedule: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Captured | Error>> {

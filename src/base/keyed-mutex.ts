@@ -1,4 +1,4 @@
-import { orAborted } from './or-aborted.ts';
+import { raceWithAbort } from './race-with-abort.ts';
 
 /** Runs one task at a time for each key, in order of arrival. */
 export class KeyedMutex {
@@ -11,7 +11,7 @@ export class KeyedMutex {
   /** The signal aborts only the wait. A task that has started is awaited. */
   async take<T>(key: string, signal: AbortSignal, task: () => Promise<T>): Promise<T> {
     const before = this.#last.get(key) ?? Promise.resolve();
-    const turn = orAborted(before, signal).then(() => {
+    const turn = raceWithAbort(before, signal).then(() => {
       signal.throwIfAborted();
       return task();
     });

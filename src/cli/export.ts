@@ -5,9 +5,9 @@ import { repeat } from '../base/repeat.ts';
 import { renameDurably } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { exportArchive, type ExportRequest } from '../export/export-archive.ts';
-import { sendContent } from '../runtime/send-content.ts';
+import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
-import { asClient, findSubresource, throwAsUsage } from './shared/export-routes.ts';
+import { toExportClient, findSubresource, rethrowAsUsageError } from './shared/export-routes.ts';
 import { openExport } from './import/open-export.ts';
 import { findScratchDirectory } from './import/scratch-file.ts';
 import { reportVolumes, requireWithVolumesFeature } from './instance/shared/attached-volumes.ts';
@@ -39,7 +39,7 @@ export async function exportInstance(
     connection,
     { of: { kind: 'Instance', name }, withSnapshots: !instanceOnly, withVolumes },
     file,
-  ).catch(throwAsUsage);
+  ).catch(rethrowAsUsageError);
 }
 
 export async function exportVolume(
@@ -52,7 +52,7 @@ export async function exportVolume(
   const { metadata } = await getVolume(connection, pool, name, flags);
   const of = { kind: 'StorageVolume', name: metadata.name } as const;
   await download(connection, { of, withSnapshots: !volumeOnly }, await resolveOutputFile(target)).catch(
-    throwAsUsage,
+    rethrowAsUsageError,
   );
 }
 
@@ -73,8 +73,8 @@ async function download(
     const path = await findSubresource(connection, of, 'export');
     const content: AsyncIterable<Buffer> =
       path === undefined
-        ? exportArchive(asClient(connection), { ...order, spoolDirectory: findScratchDirectory() })
-        : await sendContent(endpoint, { method: 'GET', path: `${path}?${query}` }, signal);
+        ? exportArchive(toExportClient(connection), { ...order, spoolDirectory: findScratchDirectory() })
+        : await sendStreamingRequest(endpoint, { method: 'GET', path: `${path}?${query}` }, signal);
     let sizeBytes = 0;
     let receivedMs = performance.now();
     // A disk is packed before its first byte is sent, because its entry begins with its size.

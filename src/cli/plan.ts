@@ -2,12 +2,12 @@ import {
   describeCounts,
   describeEffect,
   effectLabels,
-  exceedsLevel,
-  planLevels,
+  exceedsSeverity,
+  planSeverities,
   planPath,
   plans,
   type Plan,
-  type PlanLevel,
+  type PlanSeverity,
   type PlannedObject,
   type PlanSpec,
 } from '../api/plan.ts';
@@ -30,7 +30,7 @@ interface PlanFlags {
   readonly forceConflicts?: boolean;
   readonly prune?: string;
   readonly repository?: string;
-  readonly allow: PlanLevel;
+  readonly allow: PlanSeverity;
   readonly output: 'json' | 'table' | 'yaml';
 }
 
@@ -54,8 +54,8 @@ export async function printPlan(connection: ClusterConnection, flags: PlanFlags)
   checkObjects(plan, flags);
   for (const warning of plan.warnings) console.error(`Warning: ${sanitizeLine(warning)}`);
   process.stdout.write(flags.output === 'table' ? formatPlan(plan) : formatJsonOrYaml(plan, flags.output));
-  if (exceedsLevel(plan.level, flags.allow))
-    process.exitCode = exitCodeOffset + planLevels.indexOf(plan.level);
+  if (exceedsSeverity(plan.level, flags.allow))
+    process.exitCode = exitCodeOffset + planSeverities.indexOf(plan.level);
 }
 
 function checkFlags({

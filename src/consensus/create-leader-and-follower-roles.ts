@@ -9,7 +9,7 @@ import { defaultPeerTiming } from './peer/peer-connection.ts';
 import { createPeerServer, type PeerServer } from './peer/peer-server.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
 import type { SpaceGuard } from './space/space-guard.ts';
-import type { TargetHolder } from './store/commit-target.ts';
+import type { CommitTargetHolder } from './store/commit-target.ts';
 import type { CompactionLimits } from './store/leading/compactor.ts';
 import { LeadershipManager } from './store/leading/leadership-manager.ts';
 import type { FindRefusal } from './store/leading/sequencer.ts';
@@ -22,7 +22,7 @@ export interface RoleDeps {
   readonly peers: PeerDirectory;
   readonly store: WritableStore;
   readonly state: StoreState;
-  readonly targets: TargetHolder;
+  readonly targets: CommitTargetHolder;
   readonly counters: StoreCounters;
   readonly departures: AnnouncedShutdowns;
   readonly disk: DiskGauge;
@@ -35,7 +35,7 @@ export interface RoleDeps {
   readonly onClose: (close: () => Promise<void> | void) => void;
 }
 
-export interface Roles {
+export interface LeaderAndFollowerRoles {
   readonly keeper: LeadershipManager;
   readonly server: PeerServer;
   readonly leaderLink: LeaderLink;
@@ -52,7 +52,10 @@ const defaultDirectSpares = 4;
 const usualReplicas = 5;
 
 /** Creates the components with which a member leads, serves other members and follows, without starting them. */
-export function createLeaderAndFollowerRoles(options: ConsensusOptions, deps: RoleDeps): Roles {
+export function createLeaderAndFollowerRoles(
+  options: ConsensusOptions,
+  deps: RoleDeps,
+): LeaderAndFollowerRoles {
   const { self, tls, clock, logger } = options;
   const { engine, peers, state, targets, departures, disk, onClose } = deps;
   const directSpares = options.timing?.directSpares ?? defaultDirectSpares;

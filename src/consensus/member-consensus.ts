@@ -20,7 +20,7 @@ import type { PeerServer } from './peer/peer-server.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
 import { createDatabaseDiskGauge } from './space/own-disk.ts';
 import { SpaceGuard } from './space/space-guard.ts';
-import { TargetHolder, createLeadershipView } from './store/commit-target.ts';
+import { CommitTargetHolder, createLeadershipView } from './store/commit-target.ts';
 import { defaultCompactionLimits, type CompactionLimits } from './store/leading/compactor.ts';
 import type { LeadershipManager } from './store/leading/leadership-manager.ts';
 import { ReplicatedStore } from './store/replicated-store.ts';
@@ -30,7 +30,10 @@ import type { StoreStatistics } from './store/store.ts';
 import type { WritableStore } from './store/writable-store.ts';
 import { StoreCounters } from './store/store-counters.ts';
 import { createTransactionIds } from './store/transaction-ids.ts';
-import { createLeaderAndFollowerRoles, type Roles } from './create-leader-and-follower-roles.ts';
+import {
+  createLeaderAndFollowerRoles,
+  type LeaderAndFollowerRoles,
+} from './create-leader-and-follower-roles.ts';
 
 const databaseName = 'dqlite';
 const reserveName = 'reserve';
@@ -57,7 +60,7 @@ class MemberConsensus implements Consensus {
   readonly reports: LeaderReports;
   readonly #options: ConsensusOptions;
   readonly #state: StoreState;
-  readonly #targets: TargetHolder;
+  readonly #targets: CommitTargetHolder;
   readonly #counters = new StoreCounters();
   readonly #departures: AnnouncedShutdowns;
   readonly #closers: (() => Promise<void> | void)[] = [];
@@ -78,7 +81,7 @@ class MemberConsensus implements Consensus {
     });
     this.#state = new StoreState(() => clock.monotonicMs());
     this.#departures = new AnnouncedShutdowns(clock);
-    const targets = new TargetHolder(clock);
+    const targets = new CommitTargetHolder(clock);
     this.#targets = targets;
     this.reports = new LeaderReports(targets, options.self.name);
     targets.subscribe(() => this.#counters.noteLeader(targets.current?.leader));
@@ -168,7 +171,14 @@ class MemberConsensus implements Consensus {
     await registration.done(deadline.signal);
   }
 
-  #startMembership({ engine, peers, keeper, server, leaderLink, assignedRoles }: Roles & Wired): Running {
+  #startMembership({
+    engine,
+    peers,
+    keeper,
+    server,
+    leaderLink,
+    assignedRoles,
+  }: LeaderAndFollowerRoles & Wired): Running {
     const { self, clock, logger } = this.#options;
     const { database } = engine;
     const departures = this.#departures;

@@ -12,7 +12,7 @@ import type { Clock } from '../base/clock.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 
-export interface AssemblerDeps {
+export interface ReportAssemblerDeps {
   readonly clusterApi: Pick<ClusterApi, 'get' | 'mergePatch'>;
   readonly countMembers: () => number;
   readonly clock: Clock;
@@ -42,7 +42,7 @@ const maxAttempts = 5;
  * with false if the object has changed since the member read it.
  */
 export function createReportAssembler(
-  deps: AssemblerDeps,
+  deps: ReportAssemblerDeps,
   signal: AbortSignal,
 ): (member: string, report: unknown) => Promise<boolean> {
   const { clock, countMembers } = deps;
@@ -83,7 +83,7 @@ export function createReportAssembler(
 
 /** Writes the reports that are still current, and returns them. */
 async function write(
-  { clusterApi }: AssemblerDeps,
+  { clusterApi }: ReportAssemblerDeps,
   resource: Resource<ObjectWithMemberReports>,
   place: ObjectName,
   { reports }: Batch,

@@ -11,7 +11,7 @@ import { keyOf } from '../api/resource.ts';
 import { cephKeysSecret, cephName, encodeCephKey, usesManagedCeph } from '../api/storage/ceph.ts';
 import type { Clock } from '../base/clock.ts';
 import type { CephDeps } from '../reconcilers/ceph/ceph-view.ts';
-import { diskFinalizer, diskReady } from '../reconcilers/ceph/disk.ts';
+import { diskFinalizerStep, diskReadyStep } from '../reconcilers/ceph/disk.ts';
 import {
   healthyConditionStep,
   readyConditionStep,
@@ -26,7 +26,7 @@ import {
 } from '../reconcilers/ceph/life.ts';
 import { chooseMonitorsStep } from '../reconcilers/ceph/monitors.ts';
 import { rollingRestartStep } from '../reconcilers/ceph/restarts.ts';
-import { inUse, inUseProtectionStep } from '../reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep } from '../reconcilers/in-use.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
@@ -55,7 +55,7 @@ export function createCephClusterController(
     createCephKeysStep,
     chooseMonitorsStep,
     rollingRestartStep,
-    inUse,
+    inUseStep,
     redundantConditionStep,
     healthyConditionStep,
   ];
@@ -90,9 +90,9 @@ export function createCephDiskController(informers: ControllerInformers, tools: 
     {
       resource: cephDisks,
       informer,
-      metadataSteps: [diskFinalizer],
-      statusSteps: [diskReady],
-      deletionSteps: [diskReady],
+      metadataSteps: [diskFinalizerStep],
+      statusSteps: [diskReadyStep],
+      deletionSteps: [diskReadyStep],
       depsFor: () => deps,
       alsoOn: [
         ...onMembers(informers, informer, clock),

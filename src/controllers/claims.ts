@@ -5,13 +5,13 @@ import { ownKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 const recheckMs = 2_000;
 
 /** Ends the claims on instances whose holders are gone or have exceeded their deadline. */
 export function createClaimController(
-  { informers: { backupRestores, instances, operations } }: World,
+  { informers: { backupRestores, instances, operations } }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   const { clusterApi, clock } = tools;

@@ -2,14 +2,14 @@ import { memberSettings } from '../api/defaults.ts';
 import type { ClusterGroup } from '../api/generated/cluster-group.ts';
 import { clusterGroups as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
-export function createClusterGroupController(world: World, tools: ControllerTools): Controller {
-  const { informers, references } = world;
+export function createClusterGroupController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, references } = clusterView;
   const { clusterGroups, members, restrictions } = informers;
   const { clock } = tools;
   const membersOf = ({ metadata }: ClusterGroup): readonly string[] =>
@@ -33,11 +33,11 @@ export function createClusterGroupController(world: World, tools: ControllerTool
       resource,
       informer: clusterGroups,
       metadataSteps: [inUseProtectionStep],
-      statusSteps: [inUse],
-      deletionSteps: [inUse],
+      statusSteps: [inUseStep],
+      deletionSteps: [inUseStep],
       depsFor,
       alsoOn: [
-        enqueueReferencedObjects(world, resource, clock),
+        enqueueReferencedObjects(clusterView, resource, clock),
         enqueueOnChange(restrictions, clusterGroups, clock, { when: hasSpecChanged }),
         enqueueOnChange(members, clusterGroups, clock, {
           when: ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,

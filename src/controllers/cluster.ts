@@ -6,21 +6,21 @@ import { listConfiguredTunnelEndpoints } from '../api/network/encryption.ts';
 import { keyOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import {
-  caRotation,
+  caRotationStep,
   type CaRotationControl,
   type CaRotationDeps,
 } from '../reconcilers/cluster/ca-rotation.ts';
 import { certificateExpiryStep, type CertificatesDeps } from '../reconcilers/cluster/certificates.ts';
 import { featureLevelStep, type FeatureLevelDeps } from '../reconcilers/cluster/feature-level.ts';
 import { membershipStatusStep, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
-import { wireGuardPeers, type WireGuardPeersDeps } from '../reconcilers/network/encryption.ts';
+import { wireGuardPeersStep, type WireGuardPeersDeps } from '../reconcilers/network/encryption.ts';
 import { createChangePredicate } from '../runtime/what-changed.ts';
 import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isRelevantMemberChange } from './views/bookkeeping.ts';
 import { memberSilenceThresholdMs, type DatabaseControl } from './views/database-view.ts';
 import { enqueueOnChange } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps & WireGuardPeersDeps;
 
@@ -36,7 +36,7 @@ const isOtherPeer = createChangePredicate(({ spec, status }: Member) => [
 const isOtherEndpoint = createChangePredicate((network: Network) => listConfiguredTunnelEndpoints([network]));
 
 export function createClusterController(
-  { informers, database }: World,
+  { informers, database }: ClusterView,
   {
     clusterId,
     authority,
@@ -81,10 +81,10 @@ export function createClusterController(
       resource,
       informer: clusters,
       statusSteps: [
-        wireGuardPeers,
+        wireGuardPeersStep,
         membershipStatusStep,
         featureLevelStep,
-        caRotation,
+        caRotationStep,
         certificateExpiryStep,
       ],
       deletionSteps: [membershipStatusStep],

@@ -23,7 +23,7 @@ import {
 } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
 import { createConditionEvents, type ConditionEvents, type Reconcilable } from './condition-events.ts';
-import { createOwnWrites, type OwnWrites } from './own-writes.ts';
+import { trackUncachedWrites, type UncachedWrites } from './uncached-writes.ts';
 import { runSteps, setDraftCondition } from './run-steps.ts';
 
 /** The dependencies that all controllers share. */
@@ -81,7 +81,7 @@ export function createController<T extends Reconcilable, Deps>(
   const { clock, random, logger } = tools;
   const name = resource.plural;
   const conditionEvents = createConditionEvents(informer, tools.events, clock);
-  const ownWrites = createOwnWrites();
+  const ownWrites = trackUncachedWrites();
   const queue = createWorkQueue({
     name,
     workers,
@@ -119,7 +119,7 @@ export function createQueueController(
 
 interface PassTools<T extends Reconcilable> extends ControllerTools {
   readonly conditionEvents: ConditionEvents<T>;
-  readonly ownWrites: OwnWrites;
+  readonly ownWrites: UncachedWrites;
 }
 
 async function reconcile<T extends Reconcilable, Deps>(

@@ -4,7 +4,7 @@ import type { OvnSigner } from '../api/network/ovn.ts';
 import type { CompileExpression } from '../api/placement/placement-program.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { createEventRecorder, eventDelayMs } from '../runtime/record-event.ts';
@@ -53,7 +53,7 @@ import { createTrashController } from './trash.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';
 import { createUpgradeController } from './upgrade.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
-import { createWorld } from './views/world.ts';
+import { createClusterView } from './views/cluster-view.ts';
 import { createOperationController, type OperationTools } from './operation.ts';
 import { createSpecRequestController } from './spec-requests.ts';
 import { createEphemeralInstancesController } from './ephemeral-instances.ts';
@@ -108,21 +108,21 @@ export function createControllers(deps: ControllersDeps): Controllers {
     logger,
   });
   const tools: ControllerTools = { clusterApi, events, clock, random, logger };
-  const world = createWorld(
+  const clusterView = createClusterView(
     informers,
     createDatabaseView({ database, clock, memberName }),
     deps.compileExpression,
   );
   const fenceAgents = createFenceAgents(clusterApi, deps.runHook);
   const controllers = [
-    createRoleController(world, database, tools),
+    createRoleController(clusterView, database, tools),
     createClusterController(
-      world,
+      clusterView,
       { clusterId, authority, leaderLevel: deps.leaderLevel, departures: database.departures },
       tools,
     ),
     createMemberController(
-      world,
+      clusterView,
       {
         remove: (name, signal, manner) => database.remove(name, signal, manner),
         offerJoinToken,
@@ -131,59 +131,59 @@ export function createControllers(deps: ControllersDeps): Controllers {
       },
       tools,
     ),
-    createClusterGroupController(world, tools),
-    createPlacementGroupController(world, tools),
-    createRestrictionController(world, tools),
-    createInstanceController(world, tools),
-    createInstanceSetController(world, clusterApi, tools, isColdStart),
+    createClusterGroupController(clusterView, tools),
+    createPlacementGroupController(clusterView, tools),
+    createRestrictionController(clusterView, tools),
+    createInstanceController(clusterView, tools),
+    createInstanceSetController(clusterView, clusterApi, tools, isColdStart),
     createEphemeralInstancesController(informers.instances, clusterApi, tools),
-    createRenameController(world, clusterApi, tools),
-    createClaimController(world, tools),
+    createRenameController(clusterView, clusterApi, tools),
+    createClaimController(clusterView, tools),
     createOperationController(informers, { ...deps, events }),
     createSpecRequestController(informers, { ...deps, events }),
-    createMaintenanceController(world, tools),
-    createMaintenanceReviewController(world, tools),
+    createMaintenanceController(clusterView, tools),
+    createMaintenanceReviewController(clusterView, tools),
     createUpgradeController(informers.clusters, { ...tools, clusterApi }),
-    createShutdownController(world, isColdStart, tools),
-    createDisruptionBudgetController(world, tools),
-    createUnknownInstancesController(world, tools),
-    createHealingController(world, fenceAgents, { ...tools, clusterApi }),
-    createStandbyController(world, { ...tools, clusterApi }),
-    createSurvivalController(world, tools),
-    createFenceDeviceController(world, fenceAgents, tools),
-    createFailoverController(world, { ...tools, ...fenceAgents, clusterApi }),
-    createImageController(world, tools),
-    createProfileController(world, tools),
+    createShutdownController(clusterView, isColdStart, tools),
+    createDisruptionBudgetController(clusterView, tools),
+    createUnknownInstancesController(clusterView, tools),
+    createHealingController(clusterView, fenceAgents, { ...tools, clusterApi }),
+    createStandbyController(clusterView, { ...tools, clusterApi }),
+    createSurvivalController(clusterView, tools),
+    createFenceDeviceController(clusterView, fenceAgents, tools),
+    createFailoverController(clusterView, { ...tools, ...fenceAgents, clusterApi }),
+    createImageController(clusterView, tools),
+    createProfileController(clusterView, tools),
     ...sharedKinds.map((kind) => createSharingController(kind, informers, clusterApi, tools)),
-    createSnapshotController(world, { ...tools, clusterApi }),
+    createSnapshotController(clusterView, { ...tools, clusterApi }),
     createSnapshotScheduleController(
       'snapshot-schedule',
-      withProfileSchedules(world),
-      world,
+      withProfileSchedules(clusterView),
+      clusterView,
       clusterApi,
       tools,
     ),
     createSnapshotScheduleController(
       'volume-schedule',
-      world.informers.storageVolumes,
-      world,
+      clusterView.informers.storageVolumes,
+      clusterView,
       clusterApi,
       tools,
     ),
     createTransferController(informers.transfers, { ...tools, clusterApi, clusters: deps.clusters }),
     createReplicatorController(informers, { ...tools, clusterApi, clusters: deps.clusters }),
-    createStoragePoolController(world, tools),
-    createStorageVolumeController(world, tools),
+    createStoragePoolController(clusterView, tools),
+    createStorageVolumeController(clusterView, tools),
     createBackupRestoreController(informers, clusterApi, tools),
     createTrashController(informers, clusterApi, tools),
     createCephClusterController(informers, clusterApi, tools),
     createCephDiskController(informers, tools),
-    createNetworkController(world, tools),
+    createNetworkController(clusterView, tools),
     createOvnController(informers, deps, tools),
-    ...createPolicyControllers(world, tools),
-    createInstancePortsController(world, clusterApi, tools),
-    createNetworkPortController(world, tools),
-    createNetworkZoneController(world, tools),
+    ...createPolicyControllers(clusterView, tools),
+    createInstancePortsController(clusterView, clusterApi, tools),
+    createNetworkPortController(clusterView, tools),
+    createNetworkZoneController(clusterView, tools),
   ];
   return {
     counts: () => Object.fromEntries(controllers.map(({ name, counts }) => [name, counts])),
@@ -193,7 +193,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
         logger.info({ controllers: controllers.length }, 'caches synced, controllers started');
         await Promise.all([events.run(signal), ...controllers.map((controller) => controller.run(signal))]);
       } finally {
-        world.close();
+        clusterView.close();
       }
     },
   };
@@ -202,6 +202,6 @@ export function createControllers(deps: ControllersDeps): Controllers {
 /** Waits for the caches. Returns false if the signal aborted the wait. */
 async function haveSynced(informers: ControllerInformers, signal: AbortSignal): Promise<boolean> {
   const filled = Promise.all(Object.values(informers).map(({ synced }) => synced));
-  await orAborted(filled, signal).catch(() => undefined); // only the signal makes it fail
+  await raceWithAbort(filled, signal).catch(() => undefined); // only the signal makes it fail
   return !signal.aborted;
 }

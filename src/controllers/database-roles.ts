@@ -9,7 +9,7 @@ import { nextRoleChange, type RoleChange } from '../reconcilers/member/roles.ts'
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { memberSilenceThresholdMs, type DatabaseControl, type DatabaseNode } from './views/database-view.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 const key = 'roles';
 // Missing heartbeats cause no event, so they are polled. That reads only in-memory state.
@@ -23,13 +23,13 @@ const passOverMs = 10_000;
 
 /** Assigns the database roles by the rules of `reconcilers/member/roles.ts`, one change per pass. */
 export function createRoleController(
-  world: World,
+  clusterView: ClusterView,
   database: DatabaseControl,
   tools: ControllerTools,
 ): Controller {
   const { clock, logger, random } = tools;
   const passedOver = new Map<string, number>();
-  const nodeList = createNodeList(world, database, clock);
+  const nodeList = createNodeList(clusterView, database, clock);
 
   async function look(signal: AbortSignal): Promise<WorkResult> {
     const leaving = new Set(database.departures.names);
@@ -37,9 +37,12 @@ export function createRoleController(
     // Only a voter has to hand over its role, so any other member may stop without waiting for role changes.
     database.departures.release(new Set(namesWithoutVote(nodes).filter((name) => leaving.has(name))));
     const holders = nodes.map((node) =>
-      holderOf(node, world, { isPassedOver: isPassedOver(node.name), isLeaving: leaving.has(node.name) }),
+      holderOf(node, clusterView, {
+        isPassedOver: isPassedOver(node.name),
+        isLeaving: leaving.has(node.name),
+      }),
     );
-    const change = nextRoleChange(holders, world.settings());
+    const change = nextRoleChange(holders, clusterView.settings());
     if (change.kind === 'none') {
       database.departures.release(leaving);
       return { recheckMs: alignTimer(clock, lookEveryMs) };
@@ -54,7 +57,7 @@ export function createRoleController(
 
   function isPassedOver(name: string): boolean {
     // Skip a silent member: a call to it would block all other role changes until it times out.
-    if (world.database.silenceOf(name).ms > memberSilenceThresholdMs) return true;
+    if (clusterView.database.silenceOf(name).ms > memberSilenceThresholdMs) return true;
     return (passedOver.get(name) ?? -Infinity) > clock.monotonicMs();
   }
 
@@ -70,7 +73,7 @@ export function createRoleController(
       throw new Error(`member ${name} ${news}, because ${change.because}`, { cause: error });
     }
     logger.info({ member: name, because: change.because }, `member ${news}`);
-    const member = world.informers.members.get(name);
+    const member = clusterView.informers.members.get(name);
     if (member !== undefined) {
       tools.events.record(member, 'Normal', 'RoleChanged', `${news}, because ${change.because}`);
     }
@@ -95,12 +98,12 @@ export function createRoleController(
       const recheck = (): void => {
         nodeList.forget();
         // A pass evaluates all members, and in a large cluster many change at once, so those changes share one pass.
-        const gatherMs = 10 * Math.floor((world.database.nodes()?.length ?? 0) / 100);
+        const gatherMs = 10 * Math.floor((clusterView.database.nodes()?.length ?? 0) / 100);
         if (gatherMs === 0) queue.add(key);
         else queue.addAfter(key, gatherMs);
       };
       recheck();
-      const wakers = subscribeToReasons(world, database, recheck);
+      const wakers = subscribeToReasons(clusterView, database, recheck);
       try {
         await queue.run(signal);
       } finally {
@@ -117,7 +120,7 @@ interface NodeList {
 }
 
 /** Caches the node list. Querying the database in every pass would cause much of an idle leader's activity. */
-function createNodeList({ database: view }: World, database: DatabaseControl, clock: Clock): NodeList {
+function createNodeList({ database: view }: ClusterView, database: DatabaseControl, clock: Clock): NodeList {
   let listedMs = -Infinity;
   const forget = (): void => {
     listedMs = -Infinity;
@@ -146,7 +149,7 @@ function namesWithoutVote(nodes: readonly DatabaseNode[]): readonly string[] {
 }
 
 function subscribeToReasons(
-  { informers }: World,
+  { informers }: ClusterView,
   database: DatabaseControl,
   look: () => void,
 ): readonly (() => void)[] {
@@ -160,16 +163,16 @@ function subscribeToReasons(
 /** A node without a Member has just joined or is about to leave, and gets the default settings. */
 function holderOf(
   { name, role, isLeader }: DatabaseNode,
-  world: World,
+  clusterView: ClusterView,
   standing: Pick<RoleHolder, 'isLeaving' | 'isPassedOver'>,
 ): RoleHolder {
-  const member = world.informers.members.get(name);
+  const member = clusterView.informers.members.get(name);
   const { evacuated, roles, failureDomain } = memberSettings(member?.spec ?? { address: '' });
   return {
     name,
     role,
     isLeader,
-    isOnline: isOnlineNow(name, member, world),
+    isOnline: isOnlineNow(name, member, clusterView),
     ...standing,
     isEvacuated: evacuated || (member !== undefined && isDeleting(member.metadata)),
     isControlPlane: roles.includes('control-plane'),
@@ -178,7 +181,7 @@ function holderOf(
   };
 }
 
-function isOnlineNow(name: string, member: Member | undefined, { database, settings }: World): boolean {
+function isOnlineNow(name: string, member: Member | undefined, { database, settings }: ClusterView): boolean {
   const { ms, isHeard } = database.silenceOf(name);
   if (ms >= settings().offlineThresholdSeconds * 1_000) return false;
   return isHeard || (member !== undefined && isOnline(member));

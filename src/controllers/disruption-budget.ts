@@ -1,16 +1,16 @@
 import { disruptionBudgets as resource } from '../api/generated/resources.ts';
-import { selects } from '../api/label-selector.ts';
+import { matchesSelector } from '../api/label-selector.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { allowedDisruptionsStep } from '../reconcilers/disruptionbudget/allowance.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { oldAndNewObjects } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 const quietMs = 500;
 
 export function createDisruptionBudgetController(
-  { informers, indexes }: World,
+  { informers, indexes }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   return createController(
@@ -28,7 +28,7 @@ export function createDisruptionBudgetController(
               .of(parseKey(change.key).namespace ?? '')
               .filter(({ spec }) =>
                 oldAndNewObjects(change).some(({ metadata }) =>
-                  selects(spec.selector, metadata.labels ?? {}),
+                  matchesSelector(spec.selector, metadata.labels ?? {}),
                 ),
               )
               .map(keyOf),

@@ -9,26 +9,26 @@ import {
   pruneRemovedMembersStep,
   type PruneRemovedMembersDeps,
 } from '../reconcilers/prune-removed-members-step.ts';
-import { expiry, hasExpired, type ExpiryDeps } from '../reconcilers/image/expiry.ts';
+import { imageExpiryStep, hasExpired, type ExpiryDeps } from '../reconcilers/image/expiry.ts';
 import { chooseImportMemberStep, type ImporterDeps } from '../reconcilers/image/importer.ts';
-import { ready } from '../reconcilers/image/ready.ts';
-import { replicas, type ReplicasDeps } from '../reconcilers/image/replicas.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { imageReadyStep } from '../reconcilers/image/ready.ts';
+import { imageReplicasStep, type ReplicasDeps } from '../reconcilers/image/replicas.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type ImageDeps = PruneRemovedMembersDeps & ExpiryDeps & ImporterDeps & InUseDeps & ReplicasDeps;
 
 const expiryLookEveryMs = 60_000;
 
-export function createImageController(world: World, tools: ControllerTools): Controller {
-  const { informers, references, listOnlineMembers } = world;
+export function createImageController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, references, listOnlineMembers } = clusterView;
   const { images, clusters, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
-  const cacheExpiryDays = (): number => world.settings().imagesCacheExpiryDays;
+  const cacheExpiryDays = (): number => clusterView.settings().imagesCacheExpiryDays;
   const isExpired = (image: Image): boolean => hasExpired(image, nowLowerBound(clock), cacheExpiryDays());
   const listAwaiting = (image: Image): readonly (Snapshot | StorageVolume)[] => [
     ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
@@ -46,9 +46,9 @@ export function createImageController(world: World, tools: ControllerTools): Con
     isAwaited: () => listAwaiting(image).length > 0,
     remove: ({ metadata }, signal) =>
       clusterApi.delete(resource, metadata, { resourceVersion: metadata.resourceVersion ?? '' }, signal),
-    hasMember: world.hasMember,
+    hasMember: clusterView.hasMember,
     isWitness: (name) => isWitness(informers.members.get(name)),
-    minimalReplica: () => world.settings().imagesMinimalReplica,
+    minimalReplica: () => clusterView.settings().imagesMinimalReplica,
     listUsingMembers: () =>
       [...references.instancesOf(resource, image.metadata), ...listAwaiting(image)].flatMap(({ status }) =>
         status?.member === undefined ? [] : [status.member],
@@ -61,8 +61,15 @@ export function createImageController(world: World, tools: ControllerTools): Con
       resource,
       informer: images,
       metadataSteps: [inUseProtectionStep],
-      statusSteps: [pruneRemovedMembersStep, inUse, expiry, chooseImportMemberStep, ready, replicas],
-      deletionSteps: [pruneRemovedMembersStep, inUse],
+      statusSteps: [
+        pruneRemovedMembersStep,
+        inUseStep,
+        imageExpiryStep,
+        chooseImportMemberStep,
+        imageReadyStep,
+        imageReplicasStep,
+      ],
+      deletionSteps: [pruneRemovedMembersStep, inUseStep],
       depsFor,
       alsoOn: [
         enqueueOnMemberAvailability(informers, images, clock),
@@ -78,7 +85,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
           [findAwaitedBySnapshot(after)].filter((key) => key !== undefined),
         ),
         periodicKeys(() => images.list().filter(isExpired).map(keyOf), expiryLookEveryMs, clock),
-        enqueueReferencedObjects(world, resource, clock),
+        enqueueReferencedObjects(clusterView, resource, clock),
       ],
     },
     tools,

@@ -16,18 +16,18 @@ import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import { isInSameNamespace, isReferenceChange, enqueueOnChange } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
 
 /** Keeps a NetworkPort for each NIC that needs one. The keys are those of instances. */
 export function createInstancePortsController(
-  world: World,
+  clusterView: ClusterView,
   clusterApi: PortWriter,
   tools: ControllerTools,
 ): Controller {
   const { clock } = tools;
-  const { indexes, informers, references } = world;
+  const { indexes, informers, references } = clusterView;
   const { instances, networkPorts, networks, profiles } = informers;
   const keys = mergeKeys(
     ownKeys(instances, concernsPorts),
@@ -58,7 +58,7 @@ export function createInstancePortsController(
     name: 'instance-ports',
     workers: 8,
     keys: concerned,
-    handle: (key, signal) => reconcilePorts(world, clusterApi, key, signal),
+    handle: (key, signal) => reconcilePorts(clusterView, clusterApi, key, signal),
   });
 }
 
@@ -71,12 +71,12 @@ function concernsPorts(change: InformerChange<Instance>): boolean {
 }
 
 async function reconcilePorts(
-  world: World,
+  clusterView: ClusterView,
   clusterApi: PortWriter,
   key: string,
   signal: AbortSignal,
 ): Promise<undefined> {
-  const { indexes, informers, references } = world;
+  const { indexes, informers, references } = clusterView;
   const instance = informers.instances.get(key);
   const requests =
     instance &&
@@ -85,7 +85,7 @@ async function reconcilePorts(
   for (const stored of indexes.portsByInstance.of(key)) {
     const desired = missing.get(stored.metadata.name);
     missing.delete(stored.metadata.name);
-    if (desired === undefined && outlastsProfile(stored, instance, world)) continue;
+    if (desired === undefined && outlastsProfile(stored, instance, clusterView)) continue;
     // A port whose network changed is deleted, and recreated once the cache shows the deletion.
     await ignoreRace(
       desired?.spec.network === stored.spec.network
@@ -103,7 +103,11 @@ async function reconcilePorts(
  * Whether a port is kept while a profile is missing, because its NIC keeps running. A port with grants is not kept,
  * because they cannot be rechecked.
  */
-function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { informers }: World): boolean {
+function outlastsProfile(
+  port: NetworkPort,
+  instance: Instance | undefined,
+  { informers }: ClusterView,
+): boolean {
   if (instance === undefined) return false;
   const { namespace = defaultNamespace } = port.metadata;
   const { member, network: name, routes, unfiltered } = port.spec;

@@ -11,16 +11,16 @@ import { findOwningSet } from '../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyInNamespaceOf, keyOf, type Resource } from '../api/resource.ts';
-import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
+import { replicasStep, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
 import { rolloutSnapshotLabel } from '../api/capture/build-capture.ts';
-import type { Write } from '../reconcilers/instanceset/rollout-step.ts';
+import type { RolloutWrite } from '../reconcilers/instanceset/rollout-step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { keyOfSet } from './views/indexes.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type Writer = Pick<ClusterApi, 'create' | 'delete' | 'get' | 'mergePatch'>;
 
@@ -28,7 +28,7 @@ const quietMs = 100;
 const otherResources: readonly Resource<KubernetesObject>[] = [operations, snapshots, storageVolumes];
 
 export function createInstanceSetController(
-  { informers, indexes }: World,
+  { informers, indexes }: ClusterView,
   clusterApi: Writer,
   tools: ControllerTools,
   isColdStart: boolean,
@@ -74,7 +74,7 @@ export function createInstanceSetController(
     {
       resource,
       informer: informers.instanceSets,
-      statusSteps: [replicas],
+      statusSteps: [replicasStep],
       // The garbage collector deletes the set's instances.
       deletionSteps: [],
       depsFor,
@@ -104,7 +104,7 @@ function keyInLabel(object: KubernetesObject, label: string): string | undefined
 
 function send(
   clusterApi: Writer,
-  write: Write,
+  write: RolloutWrite,
   requestedBy: string | undefined,
   signal: AbortSignal,
 ): Promise<unknown> {

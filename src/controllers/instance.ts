@@ -17,18 +17,22 @@ import {
   type DeletionDeps,
 } from '../reconcilers/instance/deletion.ts';
 import { networksOf, poolsOf } from '../reconcilers/instance/devices.ts';
-import { finalizer, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
+import { instanceFinalizerStep, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
-import { move, retryMove } from '../reconcilers/instance/move.ts';
+import { moveStep, retryMoveStep } from '../reconcilers/instance/move.ts';
 import { placeRenameTargetStep, type RenameTargetDeps } from '../reconcilers/instance/rename.ts';
 import { summarizeUnknown } from '../reconcilers/instance/unknown.ts';
 import { unpinFromRemovedMemberStep } from '../reconcilers/instance/unpin.ts';
-import { summarizeUnplaced, placement, type PlacementDeps } from '../reconcilers/instance/placement.ts';
+import {
+  summarizeUnplaced,
+  instancePlacementStep,
+  type PlacementDeps,
+} from '../reconcilers/instance/placement.ts';
 import { findPoolChange } from '../reconcilers/instance/pool-change.ts';
 import {
   findReferenceProblem,
   resolveReferencesStep,
-  type Lookup,
+  type ReferenceLookup,
   type ResolveReferencesDeps,
 } from '../reconcilers/instance/resolved.ts';
 import { withMoveProgress } from '../reconcilers/move/describe.ts';
@@ -47,7 +51,7 @@ import {
   enqueueWhenUnblocked,
   debounceMs,
 } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
 
@@ -58,8 +62,8 @@ export type InstanceDeps = DeletionDeps &
   ResolveReferencesDeps &
   RenameTargetDeps;
 
-export function createInstanceController(world: World, tools: ControllerTools): Controller {
-  const { informers, assumed } = world;
+export function createInstanceController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, assumed } = clusterView;
   const { instances, images, profiles, storagePools, networks, placementGroups } = informers;
   const { clusters, clusterGroups, snapshots, storageVolumes } = informers;
   const { clock } = tools;
@@ -68,17 +72,17 @@ export function createInstanceController(world: World, tools: ControllerTools): 
       resource,
       informer: instances,
       isWrittenInBulk: true,
-      metadataSteps: [finalizer, unpinFromRemovedMemberStep],
+      metadataSteps: [instanceFinalizerStep, unpinFromRemovedMemberStep],
       statusSteps: [
-        move,
+        moveStep,
         resolveReferencesStep,
         placeRenameTargetStep,
-        withMoveProgress(placement),
-        retryMove,
+        withMoveProgress(instancePlacementStep),
+        retryMoveStep,
       ],
       deletionSteps: [deletionStatusStep],
       putOffStatusMs: ({ metadata }) => findStatusDeferralMs(metadata, clock.now()),
-      depsFor: (stored) => buildInstanceDeps(stored, world, clock),
+      depsFor: (stored) => buildInstanceDeps(stored, clusterView, clock),
       summarize: (stored, draft, unsettled) =>
         summarizeUnplaced(stored, draft, unsettled) ??
         summarizeUnknown(stored, (name) => informers.members.get(name)),
@@ -110,7 +114,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           when: ({ before, after }) => before === undefined || after === undefined,
           concerns: (instance, change) =>
             isInSameNamespace(instance, change) &&
-            [...world.references.devicesOf(instance).values()].some(({ nic }) =>
+            [...clusterView.references.devicesOf(instance).values()].some(({ nic }) =>
               nic?.acls?.includes(parseKey(change.key).name),
             ),
         }),
@@ -132,8 +136,8 @@ export function createInstanceController(world: World, tools: ControllerTools): 
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
           waits: mayGoOn,
         }),
-        onFreedAddress(world, clock),
-        enqueueOnCapacityChange(world, clock),
+        onFreedAddress(clusterView, clock),
+        enqueueOnCapacityChange(clusterView, clock),
       ],
     },
     tools,
@@ -141,7 +145,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
 }
 
 /** Keys of the instances whose address was taken, whenever an instance with a NIC changes, loses an address or is deleted. */
-function onFreedAddress({ informers, indexes, references }: World, clock: Clock): KeyStream {
+function onFreedAddress({ informers, indexes, references }: ClusterView, clock: Clock): KeyStream {
   return debouncedKeys(
     informers.instances,
     ({ before, after }) =>
@@ -160,8 +164,8 @@ function hasLostAddress(before: Instance, after: Instance | undefined): boolean 
   return before.status?.assignedAddresses?.some(({ address }) => !kept.has(address)) === true;
 }
 
-export function buildInstanceDeps(instance: Instance, world: World, clock: Clock): InstanceDeps {
-  const { informers, assumed, references } = world;
+export function buildInstanceDeps(instance: Instance, clusterView: ClusterView, clock: Clock): InstanceDeps {
+  const { informers, assumed, references } = clusterView;
   const { name: ownName, namespace } = instance.metadata;
   // Compares fields, because this runs for thousands of instances and building their keys would be most of the work.
   const isRival = (other: Instance): boolean =>
@@ -181,7 +185,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
     hostAccess: findHostAccess(informers.clusters.get(clusterName), instance.metadata),
     claimantsOf: (reservation) => references.instancesWithAddress(reservation).filter(isRival),
     assigneesOf: ({ network, address }) =>
-      world.indexes.instancesByAssignedAddress.of(formatHeldAddress(network, address)).filter(isRival),
+      clusterView.indexes.instancesByAssignedAddress.of(formatHeldAddress(network, address)).filter(isRival),
     isDefaultOfAnother: (reservation) => references.instancesWithDefaultHwaddr(reservation).some(isRival),
   };
   return {
@@ -195,7 +199,7 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
       networksOf(references.devicesOf(one))
         .flatMap((network) => informers.networks.get(network)?.status?.members ?? [])
         .some(({ name, state }) => name === member && state === 'Pending'),
-    listCarried: (one) => listVolumesCopiedOnMove(one, world),
+    listCarried: (one) => listVolumesCopiedOnMove(one, clusterView),
     listShared: (one) => listSharedVolumes(informers, one, references.devicesOf(one)),
     findNewPool(one) {
       const pool = findRootDisk(references.devicesOf(one))?.pool;
@@ -207,17 +211,17 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
     nowMs: () => clock.now(),
     hasMember: (name) => informers.members.get(name) !== undefined,
     memberOfSnapshot: (name) => informers.snapshots.get(keyInNamespaceOf(instance, name))?.status?.member,
-    findPlace: world.findPlace,
-    findUnfinished: (one) => findUnfinished(one, world, clock.now()),
-    findStray: (one) => world.ledger.findStray(one),
-    listUnreported: () => world.ledger.listUnreported(),
+    findPlace: clusterView.findPlace,
+    findUnfinished: (one) => findUnfinished(one, clusterView, clock.now()),
+    findStray: (one) => clusterView.ledger.findStray(one),
+    listUnreported: () => clusterView.ledger.listUnreported(),
     assume: assumed.assume,
   };
 }
 
 function findUnfinished(
   instance: Instance,
-  { informers, listOnlineMembers, references }: World,
+  { informers, listOnlineMembers, references }: ClusterView,
   nowMs: number,
 ): string | undefined {
   const devices = references.devicesOf(instance);
@@ -230,7 +234,7 @@ function findUnfinished(
   )?.[0];
 }
 
-function lookup<T extends KubernetesObject>(informer: Informer<T>, namespace?: string): Lookup<T> {
+function lookup<T extends KubernetesObject>(informer: Informer<T>, namespace?: string): ReferenceLookup<T> {
   return {
     get: (name) => informer.get(formatKey(namespace === undefined ? { name } : { namespace, name })),
     listNames: () =>

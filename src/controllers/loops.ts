@@ -40,7 +40,7 @@ export const embeddedLoops = {
   /** In the leader's API server: namespaces, garbage collection, quotas, ServiceAccounts, and expiry. */
   builtInKinds: 'src/apiserver/builtin-controllers/start-controllers.ts',
   /** In the host agent of the member that the object's `status.keeper` names, on behalf of the whole cluster. */
-  ceph: 'src/hostagent/ceph/keeper-agent.ts',
+  ceph: 'src/hostagent/ceph/admin-agent.ts',
   sharedPools: 'src/hostagent/storage/pool-agent.ts',
   /** On every member, for itself: its name, addresses and kubeconfig. */
   ownMembership: 'src/daemon/run/reconcile-name-and-addresses.ts',

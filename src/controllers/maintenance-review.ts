@@ -1,42 +1,49 @@
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import { maintenanceReviews as resource } from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
-import { computeReviewPlanStep, expiry, type ReviewDeps } from '../reconcilers/maintenance/review.ts';
+import {
+  computeReviewPlanStep,
+  reviewExpiryStep,
+  type ReviewDeps,
+} from '../reconcilers/maintenance/review.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { gatherMemberRemovalInputs } from './views/removal-view.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 import { listWorkloads, gatherHealingInputs } from './views/failure-view.ts';
 
 const sweepEveryMs = 60_000;
 
-export function createMaintenanceReviewController(world: World, tools: ControllerTools): Controller {
+export function createMaintenanceReviewController(
+  clusterView: ClusterView,
+  tools: ControllerTools,
+): Controller {
   const { clock, clusterApi } = tools;
-  const { maintenanceReviews: informer } = world.informers;
-  const view = gatherMaintenanceInputs(world, clock);
+  const { maintenanceReviews: informer } = clusterView.informers;
+  const view = gatherMaintenanceInputs(clusterView, clock);
   const supposing: ReviewDeps['supposing'] = (member, ask) => {
     const { name } = member.metadata;
-    world.ledger.putMember(name, member);
+    clusterView.ledger.putMember(name, member);
     try {
       return ask();
     } finally {
-      world.ledger.putMember(name, view.getMember(name));
+      clusterView.ledger.putMember(name, view.getMember(name));
     }
   };
   return createController<MaintenanceReview, ReviewDeps>(
     {
       resource,
       informer,
-      statusSteps: [expiry, computeReviewPlanStep],
+      statusSteps: [reviewExpiryStep, computeReviewPlanStep],
       depsFor: ({ metadata }) => ({
-        ...gatherHealingInputs(world, clock),
+        ...gatherHealingInputs(clusterView, clock),
         ...view,
         supposing,
-        removal: gatherMemberRemovalInputs(world),
-        listForwards: () => world.informers.forwards.list(),
-        listWorkloads: () => listWorkloads(world),
-        listInstances: () => world.informers.instances.list(),
+        removal: gatherMemberRemovalInputs(clusterView),
+        listForwards: () => clusterView.informers.forwards.list(),
+        listWorkloads: () => listWorkloads(clusterView),
+        listInstances: () => clusterView.informers.instances.list(),
         remove: (signal) => clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal),
       }),
       alsoOn: [periodicKeys(() => informer.list().map(keyOf), sweepEveryMs, clock)],

@@ -16,9 +16,9 @@ import type { WorkResult } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import { createOwnWrites } from './own-writes.ts';
+import { trackUncachedWrites } from './uncached-writes.ts';
 import { listAffectedMaintenanceMembers, gatherMaintenanceInputs } from './views/maintenance-view.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type Write = Partial<InstancePlanEntry> & Pick<InstancePlanEntry, 'instance'>;
 
@@ -31,11 +31,11 @@ const writesMax = 32;
  * Starts every disruption that no user requested for a specific instance: evacuation, restore and rebalancing. It has one
  * worker, and decides nothing until the cache shows its last writes, so that no disruption budget is spent twice.
  */
-export function createMaintenanceController(world: World, tools: ControllerTools): Controller {
-  const { clusters, disruptionBudgets, instances, members } = world.informers;
+export function createMaintenanceController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { clusters, disruptionBudgets, instances, members } = clusterView.informers;
   const { clock } = tools;
-  const view = gatherMaintenanceInputs(world, clock);
-  const ownWrites = createOwnWrites();
+  const view = gatherMaintenanceInputs(clusterView, clock);
+  const ownWrites = trackUncachedWrites();
   let written: readonly string[] = [];
   /** In memory only: a new leader waits the whole hold time again. */
   let unbalancedSinceMs: number | undefined;
@@ -50,7 +50,7 @@ export function createMaintenanceController(world: World, tools: ControllerTools
     const { enabled, holdSeconds } = view.rebalancing();
     // Wait while moves are about to change the loads. A tenant's moves do not count: an endless one would block rebalancing.
     const isMoving = ['Evacuation', 'Restore', 'Rebalance'].some(
-      (reason) => world.indexes.movingByReason.of(reason).length > 0,
+      (reason) => clusterView.indexes.movingByReason.of(reason).length > 0,
     );
     const entries = enabled && !isMoving ? planRebalance(view) : [];
     const { isDue, sinceMs } = evaluateRebalanceDelay(
@@ -66,10 +66,12 @@ export function createMaintenanceController(world: World, tools: ControllerTools
   async function handle(key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
     written = written.filter(isUnseen);
     if (written.length > 0) return { recheckMs: quietMs };
-    const due = (key === 'balance' ? planBalance() : planEvacuations(world, view)).slice(0, writesMax);
+    const due = (key === 'balance' ? planBalance() : planEvacuations(clusterView, view)).slice(0, writesMax);
     written = due.map(({ instance }) => keyOf(instance));
     const results = await Promise.allSettled(
-      due.map(async (one) => ownWrites.note(keyOf(one.instance), await write(one, world, tools, signal))),
+      due.map(async (one) =>
+        ownWrites.note(keyOf(one.instance), await write(one, clusterView, tools, signal)),
+      ),
     );
     const failed = results
       .filter((one) => one.status === 'rejected')
@@ -106,7 +108,7 @@ export function createMaintenanceController(world: World, tools: ControllerTools
   });
 }
 
-function planEvacuations({ indexes }: World, view: RebalanceDeps): readonly Write[] {
+function planEvacuations({ indexes }: ClusterView, view: RebalanceDeps): readonly Write[] {
   const away = indexes.instancesByHome.list();
   const releases = away
     .map((instance) => ({ instance, change: planEvacuationCleanup(instance, view) }))
@@ -129,7 +131,7 @@ function hasChange({ change }: Write): boolean {
 
 async function write(
   { instance: stored, change, to, message }: Write,
-  { assumed }: World,
+  { assumed }: ClusterView,
   { clusterApi, events }: ControllerTools,
   signal: AbortSignal,
 ): Promise<Instance> {

@@ -9,7 +9,7 @@ import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
 import type { ControllerTools } from './controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 /**
  * How long a removal waits for the member to erase its trash. An offline member erases nothing, and must not block the
@@ -18,7 +18,10 @@ import type { World } from './views/world.ts';
 const erasureMs = 60_000;
 
 /** Creates the functions with which the removal of a member changes other objects. */
-export function createRemovalActions({ informers }: World, { clock, clusterApi, events }: ControllerTools) {
+export function createRemovalActions(
+  { informers }: ClusterView,
+  { clock, clusterApi, events }: ControllerTools,
+) {
   const cephDisksOn = (member: string) =>
     informers.cephDisks.list().filter(({ spec }) => spec.member === member);
   return {

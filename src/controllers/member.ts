@@ -9,20 +9,20 @@ import { keyOf } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
 import { expectedAbsenceStep, type ExpectedAbsenceDeps } from '../reconcilers/member/awaited.ts';
-import { databaseRole, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
+import { databaseRoleStep, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
 import {
-  decommission,
-  decommissionUnjoined,
+  decommissionStep,
+  decommissionUnjoinedStep,
   type DecommissionDeps,
 } from '../reconcilers/member/decommission.ts';
 import { pruneDiscardRequestsStep } from '../reconcilers/member/discards.ts';
-import { evacuationProgress, type EvacuationDeps } from '../reconcilers/member/evacuation.ts';
-import { instanceCount, type InstanceCountDeps } from '../reconcilers/member/instance-count.ts';
+import { evacuationProgressStep, type EvacuationDeps } from '../reconcilers/member/evacuation.ts';
+import { instanceCountStep, type InstanceCountDeps } from '../reconcilers/member/instance-count.ts';
 import { joinTokenStep, type JoinTokenStepDeps } from '../reconcilers/member/joined.ts';
 import { onlineConditionStep, type OnlineDeps, summarizeMember } from '../reconcilers/member/online.ts';
 import {
   memberFinalizerStep,
-  removal,
+  memberRemovalStep,
   type MemberFinalizerDeps,
   type RemovalDeps,
 } from '../reconcilers/member/removal.ts';
@@ -33,7 +33,7 @@ import type { DatabaseControl } from './views/database-view.ts';
 import { listAffectedMaintenanceMembers, gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { gatherMemberRemovalInputs } from './views/removal-view.ts';
 import { isReferenceChange, enqueueOnChange, recountDebounceMs } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type MemberDeps = ExpectedAbsenceDeps &
   DatabaseRoleDeps &
@@ -61,14 +61,14 @@ const promptCompareEveryMs = 200;
 const recentMs = 30_000;
 
 export function createMemberController(
-  world: World,
+  clusterView: ClusterView,
   control: MemberControl,
   tools: ControllerTools,
 ): Controller {
-  const { informers, database, ledger, settings } = world;
+  const { informers, database, ledger, settings } = clusterView;
   const { clusters, members, instances } = informers;
   const { clock } = tools;
-  const maintenance = gatherMaintenanceInputs(world, clock);
+  const maintenance = gatherMaintenanceInputs(clusterView, clock);
   const deps: MemberDeps = {
     planOf: (member) => planMember(member, maintenance),
     nowMs: () => clock.now(),
@@ -84,13 +84,13 @@ export function createMemberController(
     countInstances: (member) => ledger.keysOn(member).length,
     offerToken: control.offerJoinToken,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
-    ...gatherMemberRemovalInputs(world),
+    ...gatherMemberRemovalInputs(clusterView),
     revokeJoinTokens: control.revokeJoinTokens,
     removeFromDatabase: async (member, manner, signal) => {
       const isMember = database.nodes()?.some(({ name }) => name === member) ?? true;
       if (isMember) await control.remove(member, signal, manner);
     },
-    ...createRemovalActions(world, tools),
+    ...createRemovalActions(clusterView, tools),
   };
   const isOutdated = (member: Member): boolean => isShownWrongly(member, deps);
   const compareMs = (): number =>
@@ -101,16 +101,16 @@ export function createMemberController(
       informer: members,
       metadataSteps: [memberFinalizerStep, pruneDiscardRequestsStep],
       statusSteps: [
-        decommissionUnjoined,
+        decommissionUnjoinedStep,
         joinTokenStep,
-        evacuationProgress,
+        evacuationProgressStep,
         expectedAbsenceStep,
         onlineConditionStep,
-        databaseRole,
-        instanceCount,
-        decommission,
+        databaseRoleStep,
+        instanceCountStep,
+        decommissionStep,
       ],
-      deletionSteps: [onlineConditionStep, databaseRole, instanceCount, removal],
+      deletionSteps: [onlineConditionStep, databaseRoleStep, instanceCountStep, memberRemovalStep],
       depsFor: () => deps,
       summarize: summarizeMember,
       alsoOn: [

@@ -9,14 +9,14 @@ import { addressesOfPort, spansMembers } from '../api/network/network.ts';
 import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptForwardStep, type AcceptForwardDeps } from '../reconcilers/policy/acceptance.ts';
-import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
+import { aclReadyStep, addressSetReadyStep } from '../reconcilers/policy/completeness.ts';
 import { forwardTargetsStep, type TargetsDeps } from '../reconcilers/policy/targets.ts';
 import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import { isInSameNamespace, enqueueOnChange } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { Labels } from '../api/label-selector.ts';
@@ -28,16 +28,19 @@ import { mayHaveOpenConnections } from '../reconcilers/policy/plan-draining.ts';
 const usualPort = 8_443;
 
 /** The controllers of ACLs, address sets and forwards. They only decide and report; members and OVN enforce the result. */
-export function createPolicyControllers(world: World, tools: ControllerTools): readonly Controller[] {
+export function createPolicyControllers(
+  clusterView: ClusterView,
+  tools: ControllerTools,
+): readonly Controller[] {
   const { acls, addressSets, clusters, forwards, instances, members, networkPorts, networks } =
-    world.informers;
+    clusterView.informers;
   const { clock } = tools;
   return [
     createController(
       {
         resource: networkACLs,
         informer: acls,
-        statusSteps: [aclReady],
+        statusSteps: [aclReadyStep],
         depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyInNamespaceOf(acl, name)) }),
         alsoOn: [
           enqueueOnChange(addressSets, acls, clock, {
@@ -52,7 +55,7 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
       {
         resource: networkAddressSets,
         informer: addressSets,
-        statusSteps: [addressSetReady],
+        statusSteps: [addressSetReadyStep],
         depsFor: () => undefined,
       },
       tools,
@@ -62,7 +65,7 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
         resource: networkForwards,
         informer: forwards,
         statusSteps: [acceptForwardStep, forwardTargetsStep],
-        depsFor: (forward) => depsFor(forward, world),
+        depsFor: (forward) => depsFor(forward, clusterView),
         summarize: (_stored, _draft, unsettled) => unsettled,
         alsoOn: [
           enqueueOnChange(networks, forwards, clock, {
@@ -102,7 +105,10 @@ export function createPolicyControllers(world: World, tools: ControllerTools): r
   ];
 }
 
-function depsFor(forward: NetworkForward, { indexes, informers }: World): AcceptForwardDeps & TargetsDeps {
+function depsFor(
+  forward: NetworkForward,
+  { indexes, informers }: ClusterView,
+): AcceptForwardDeps & TargetsDeps {
   const { network: name } = forward.spec;
   const network = informers.networks.get(name);
   return {

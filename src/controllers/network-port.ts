@@ -2,16 +2,16 @@ import { isTrue } from '../api/conditions.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource } from '../api/generated/resources.ts';
 import { keyInNamespaceOf } from '../api/resource.ts';
-import { portAllocation, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
+import { portAllocationStep, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { hasNetworkTopologyChanged } from './views/network-changes.ts';
 import { enqueueOnChange, enqueueWhenUnblocked } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 /** Allocates the addresses of ports. `instance-ports.ts` decides which ports exist. */
 export function createNetworkPortController(
-  { claims, informers }: World,
+  { claims, informers }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   const { instances, networkPorts, networks } = informers;
@@ -21,7 +21,7 @@ export function createNetworkPortController(
     {
       resource,
       informer: networkPorts,
-      statusSteps: [portAllocation],
+      statusSteps: [portAllocationStep],
       depsFor: (port) => ({
         claims,
         getNetwork: (name) => networks.get(name),

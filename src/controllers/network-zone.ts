@@ -11,10 +11,10 @@ import { changedDnsZoneKeys } from '../runtime/changed-dns-zone-keys.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 export function createNetworkZoneController(
-  { informers, hasMember, listOnlineMembers }: World,
+  { informers, hasMember, listOnlineMembers }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   const { networkPorts, networks, networkZones } = informers;

@@ -12,13 +12,13 @@ import {
   pruneRemovedMembersStep,
   type PruneRemovedMembersDeps,
 } from '../reconcilers/prune-removed-members-step.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { subnetAllocationStep, type AllocationDeps } from '../reconcilers/network/allocation.ts';
 import { encryptionStatusStep, type EncryptionStatusDeps } from '../reconcilers/network/encryption.ts';
-import { readiness } from '../reconcilers/network/readiness.ts';
+import { readinessStep } from '../reconcilers/network/readiness.ts';
 import type { ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { tunnelMeshStep, type TunnelMeshDeps } from '../reconcilers/network/joined.ts';
-import { peering, type PeeringDeps } from '../reconcilers/network/peering.ts';
+import { peeringStep, type PeeringDeps } from '../reconcilers/network/peering.ts';
 import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
 import { awaitOvnProgrammedStep } from '../reconcilers/ovn/programmed.ts';
 import { requireNetworkAclsStep, type RequireNetworkAclsDeps } from '../reconcilers/policy/completeness.ts';
@@ -34,7 +34,7 @@ import {
   enqueueOnUsedByChange,
   enqueueWhenUnblocked,
 } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 import { withDnsmasqGrantCheck, type DnsmasqGrantDeps } from '../reconcilers/network/granted.ts';
 
 type NetworkDeps = AllocationDeps &
@@ -47,8 +47,8 @@ type NetworkDeps = AllocationDeps &
   PeeringDeps &
   ReadyDeps;
 
-export function createNetworkController(world: World, tools: ControllerTools): Controller {
-  const { claims, informers, references, listOnlineMembers } = world;
+export function createNetworkController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { claims, informers, references, listOnlineMembers } = clusterView;
   const { members, networkPorts, networks, profiles } = informers;
   const { clock } = tools;
   const depsFor = (network: Network): NetworkDeps => ({
@@ -58,7 +58,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     listMembers: () => withoutWitnesses(members.list()),
     getNetwork: (name) => networks.get(name),
     hasAcl: (entry) => informers.acls.get(keyOfNetworkAcl(entry)) !== undefined,
-    hasMember: world.hasMember,
+    hasMember: clusterView.hasMember,
     ...buildAllocationDeps(informers),
     listUsers: () => [
       ...references.listUsers(resource, network.metadata),
@@ -77,16 +77,16 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       metadataSteps: [inUseProtectionStep],
       statusSteps: [
         pruneRemovedMembersStep,
-        inUse,
+        inUseStep,
         encryptionStatusStep,
-        peering,
+        peeringStep,
         subnetAllocationStep,
         tunnelMeshStep,
         awaitOvnProgrammedStep,
         requireNetworkAclsStep,
-        withDnsmasqGrantCheck(readiness),
+        withDnsmasqGrantCheck(readinessStep),
       ],
-      deletionSteps: [pruneRemovedMembersStep, inUse],
+      deletionSteps: [pruneRemovedMembersStep, inUseStep],
       depsFor,
       summarize: (_stored, _draft, unsettled) => unsettled,
       undo(key) {
@@ -102,7 +102,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
           when: hasSpecChanged,
           concerns: (network) => network.spec.raw !== undefined || spansMembers(network),
         }),
-        enqueueOnUsedByChange(world, resource, clock),
+        enqueueOnUsedByChange(clusterView, resource, clock),
         enqueueOnChange(profiles, networks, clock, { when: isOtherWiring }),
         enqueueOnChange(networks, networks, clock, {
           when: (change) => hasNetworkTopologyChanged(change) || isSubnetChange(change),

@@ -1,15 +1,15 @@
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import { placementGroups as resource } from '../api/generated/resources.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
-import { usage, type UsageDeps } from '../reconcilers/placementgroup/usage.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { groupUsageStep, type UsageDeps } from '../reconcilers/placementgroup/usage.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueReferencedObjects } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type PlacementGroupDeps = InUseDeps & UsageDeps;
 
-export function createPlacementGroupController(world: World, tools: ControllerTools): Controller {
-  const { informers, references } = world;
+export function createPlacementGroupController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, references } = clusterView;
   const depsFor = ({ metadata }: PlacementGroup): PlacementGroupDeps => ({
     listInstances: () => references.instancesOf(resource, metadata),
     listUsers: () => references.listUsingInstances(resource, metadata),
@@ -20,10 +20,10 @@ export function createPlacementGroupController(world: World, tools: ControllerTo
       resource,
       informer: informers.placementGroups,
       metadataSteps: [inUseProtectionStep],
-      statusSteps: [usage, inUse],
-      deletionSteps: [usage, inUse],
+      statusSteps: [groupUsageStep, inUseStep],
+      deletionSteps: [groupUsageStep, inUseStep],
       depsFor,
-      alsoOn: [enqueueReferencedObjects(world, resource, tools.clock)],
+      alsoOn: [enqueueReferencedObjects(clusterView, resource, tools.clock)],
     },
     tools,
   );

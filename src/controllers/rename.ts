@@ -12,13 +12,13 @@ import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 const recheckMs = 1_000;
 
 /** Makes a rename's changes to the former instance, its snapshots and what refers to it. The member renames the disk. */
 export function createRenameController(
-  { informers: { instances } }: World,
+  { informers: { instances } }: ClusterView,
   clusterApi: ClusterApi,
   tools: ControllerTools,
 ): Controller {

@@ -3,19 +3,19 @@ import type { Restriction } from '../api/generated/restriction.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace, restrictionName } from '../api/names.ts';
 import { formatKey, keyInNamespaceOf, parseKey } from '../api/resource.ts';
-import { compliance, type ComplianceDeps } from '../reconcilers/restriction/compliance.ts';
+import { complianceStep, type ComplianceDeps } from '../reconcilers/restriction/compliance.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isReferenceChange, enqueueOnChange, recountDebounceMs } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 // The debounce delay is long, because each pass reads the whole namespace and its result is only informational.
 const quietMs = 500;
 
 export function createRestrictionController(
-  { informers, indexes, ledger }: World,
+  { informers, indexes, ledger }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   const { restrictions, instances, instanceSets, profiles, storageVolumes, forwards, members } = informers;
@@ -47,7 +47,7 @@ export function createRestrictionController(
     {
       resource,
       informer: restrictions,
-      statusSteps: [compliance],
+      statusSteps: [complianceStep],
       depsFor,
       alsoOn: [
         on(instances, isReferenceChange),

@@ -11,7 +11,7 @@ import type { Controller, ControllerTools } from './controller.ts';
 import { gatherStandbyFacts } from './healing/standby.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import { createBootOrderLookups } from './views/maintenance-view.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 const recheckMs = 250;
 /** Bounds a pass, so that progress is reported, and a cancellation is seen, while thousands of instances are written. */
@@ -19,13 +19,13 @@ const maxWrites = 200;
 
 /** Carries out the Cluster's `spec.shutdown`, and releases the instances when it has ended. */
 export function createShutdownController(
-  world: World,
+  clusterView: ClusterView,
   isColdStart: boolean,
   tools: ControllerTools,
 ): Controller {
-  const { clusters, instances, members } = world.informers;
+  const { clusters, instances, members } = clusterView.informers;
   const { clock, clusterApi, events } = tools;
-  const { bootOf } = createBootOrderLookups(world);
+  const { bootOf } = createBootOrderLookups(clusterView);
   let atStart: { readonly request: string | undefined } | undefined;
 
   async function mark(
@@ -60,7 +60,7 @@ export function createShutdownController(
         instances: instances.list(),
         bootOf,
         findCopyProblem: (instance) =>
-          planStandby(instance, gatherStandbyFacts(world, instance, clock.now())).problem,
+          planStandby(instance, gatherStandbyFacts(clusterView, instance, clock.now())).problem,
         outdatedRequest: atStart.request,
         nowMs: clock.now(),
       });

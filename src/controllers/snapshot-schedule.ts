@@ -16,7 +16,7 @@ import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 // Less than a minute, so that no scheduled minute is missed.
 const lookEveryMs = 30_000;
@@ -25,7 +25,7 @@ const lookEveryMs = 30_000;
 export function withProfileSchedules({
   informers: { instances, profiles },
   references,
-}: World): Pick<Informer<ScheduledSnapshotSource>, 'get' | 'list'> {
+}: ClusterView): Pick<Informer<ScheduledSnapshotSource>, 'get' | 'list'> {
   const expand = (instance: Instance): Instance => {
     const { snapshots } = references.expand(instance);
     return snapshots === undefined ? instance : { ...instance, spec: { ...instance.spec, snapshots } };
@@ -47,7 +47,7 @@ export function withProfileSchedules({
 export function createSnapshotScheduleController(
   name: string,
   sources: Pick<Informer<ScheduledSnapshotSource>, 'get' | 'list'>,
-  { informers: { members } }: World,
+  { informers: { members } }: ClusterView,
   clusterApi: Pick<ClusterWriter, 'create'>,
   tools: ControllerTools,
 ): Controller {

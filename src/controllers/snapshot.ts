@@ -7,9 +7,13 @@ import { findDisruptionClaim, isMoveClaim } from '../api/instance/claim.ts';
 import { formatKey, keyOf, keyInNamespaceOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import { cleanUpAbandonedImportStep } from '../reconcilers/snapshot/abandoned.ts';
-import { expiry } from '../reconcilers/snapshot/expiry.ts';
+import { snapshotExpiryStep } from '../reconcilers/snapshot/expiry.ts';
 import { ownerAndFinalizerStep } from '../reconcilers/snapshot/held.ts';
-import { followMovedSourceStep, placement, type PlacementDeps } from '../reconcilers/snapshot/placement.ts';
+import {
+  followMovedSourceStep,
+  snapshotPlacementStep,
+  type PlacementDeps,
+} from '../reconcilers/snapshot/placement.ts';
 import {
   type VolumeSnapshotsDeps,
   deleteVolumeSnapshotsStep,
@@ -20,12 +24,12 @@ import type { InformerChange } from '../runtime/informer.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueOnMemberAvailability } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type SnapshotDeps = PlacementDeps & VolumeSnapshotsDeps;
 
 export function createSnapshotController(
-  { informers, indexes, hasMember, references }: World,
+  { informers, indexes, hasMember, references }: ClusterView,
   tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
   const { instances, snapshots, storageVolumes } = informers;
@@ -72,9 +76,9 @@ export function createSnapshotController(
       statusSteps: [
         followMovedSourceStep,
         cleanUpAbandonedImportStep,
-        placement,
+        snapshotPlacementStep,
         createVolumeSnapshotsStep,
-        expiry,
+        snapshotExpiryStep,
       ],
       deletionSteps: [followMovedSourceStep],
       depsFor,

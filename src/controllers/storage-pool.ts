@@ -5,25 +5,25 @@ import {
   pruneRemovedMembersStep,
   type PruneRemovedMembersDeps,
 } from '../reconcilers/prune-removed-members-step.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { choosePoolKeeperStep } from '../reconcilers/storagepool/keeper.ts';
-import { healthy } from '../reconcilers/storagepool/healthy.ts';
+import { poolHealthStep } from '../reconcilers/storagepool/healthy.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange, enqueueOnUsedByChange } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 type StoragePoolDeps = PruneRemovedMembersDeps & InUseDeps & ReadyDeps;
 
-export function createStoragePoolController(world: World, tools: ControllerTools): Controller {
-  const { informers, references, listOnlineMembers } = world;
+export function createStoragePoolController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, references, listOnlineMembers } = clusterView;
   const { storagePools, storageVolumes, profiles } = informers;
   const { clock } = tools;
   const depsFor = (pool: StoragePool): StoragePoolDeps => ({
     listOnlineMembers,
-    hasMember: world.hasMember,
+    hasMember: clusterView.hasMember,
     listUsers: () => [
       ...references.listUsers(resource, pool.metadata),
       ...storageVolumes
@@ -38,12 +38,18 @@ export function createStoragePoolController(world: World, tools: ControllerTools
       resource,
       informer: storagePools,
       metadataSteps: [inUseProtectionStep],
-      statusSteps: [choosePoolKeeperStep, pruneRemovedMembersStep, inUse, healthy, poolOrNetworkReadyStep],
-      deletionSteps: [choosePoolKeeperStep, pruneRemovedMembersStep, inUse],
+      statusSteps: [
+        choosePoolKeeperStep,
+        pruneRemovedMembersStep,
+        inUseStep,
+        poolHealthStep,
+        poolOrNetworkReadyStep,
+      ],
+      deletionSteps: [choosePoolKeeperStep, pruneRemovedMembersStep, inUseStep],
       depsFor,
       alsoOn: [
         enqueueOnMemberAvailability(informers, storagePools, clock),
-        enqueueOnUsedByChange(world, resource, clock),
+        enqueueOnUsedByChange(clusterView, resource, clock),
         enqueueOnChange(profiles, storagePools, clock, { when: hasSpecChanged }),
         enqueueOnChange(storageVolumes, storagePools, clock, { when: hasSpecChanged }),
       ],

@@ -9,7 +9,7 @@ import { isCreatedOnMember } from '../api/is-created-on-member.ts';
 import { clusterName } from '../api/names.ts';
 import { cannotMoveReason, isVolumeOnOrMovingTo } from '../api/placement/move.ts';
 import { formatKey, keyInNamespaceOf, keyOf } from '../api/resource.ts';
-import { inUse, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import type { MaintenanceDeps } from '../reconcilers/maintenance/plan.ts';
 import { planStrandedVolumeMove } from '../reconcilers/maintenance/stranded.ts';
 import { findUnschedulableReason } from '../reconcilers/member/availability.ts';
@@ -18,7 +18,11 @@ import {
   type FollowMovedInstanceDeps,
 } from '../reconcilers/storagevolume/following.ts';
 import { isOnRemovedMember, reportLostVolumeStep } from '../reconcilers/storagevolume/lost.ts';
-import { volumeFinalizerStep, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
+import {
+  volumeFinalizerStep,
+  volumePlacementStep,
+  type VolumeDeps,
+} from '../reconcilers/storagevolume/placement.ts';
 import { followHealedInstanceStep } from '../reconcilers/storagevolume/rescued.ts';
 import { markWatchScopeStep } from '../reconcilers/storagevolume/scope.ts';
 import { assignSharedVolumeStep, type AssignSharedVolumeDeps } from '../reconcilers/storagevolume/sharing.ts';
@@ -36,7 +40,7 @@ import {
   enqueueReferencedObjects,
   enqueueWhenUnblocked,
 } from './views/wakers.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
 type StorageVolumeDeps = FollowMovedInstanceDeps &
@@ -47,11 +51,11 @@ type StorageVolumeDeps = FollowMovedInstanceDeps &
 
 const strandedRecheckMs = 5_000;
 
-export function createStorageVolumeController(world: World, tools: ControllerTools): Controller {
-  const { informers, references, hasMember } = world;
+export function createStorageVolumeController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers, references, hasMember } = clusterView;
   const { instances, profiles, snapshots, storageVolumes } = informers;
   const { clock } = tools;
-  const maintenance = gatherMaintenanceInputs(world, clock);
+  const maintenance = gatherMaintenanceInputs(clusterView, clock);
   const listStrandedKeys = (): readonly string[] =>
     informers.members
       .list()
@@ -67,7 +71,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     findNamesake: (member) =>
       listSameNamedVolumes({ metadata, spec }, informers).find((other) => isVolumeOnOrMovingTo(other, member))
         ?.metadata.name,
-    findRefuge: () => findRefuge(world, maintenance, formatKey(metadata)),
+    findRefuge: () => findRefuge(clusterView, maintenance, formatKey(metadata)),
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
     findAnyMember: () => findAnyMember(informers, { metadata, spec }),
@@ -87,11 +91,11 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
         followMovedInstanceStep,
         followHealedInstanceStep,
         assignSharedVolumeStep,
-        inUse,
-        placement,
+        inUseStep,
+        volumePlacementStep,
         reportLostVolumeStep,
       ],
-      deletionSteps: [followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUse],
+      deletionSteps: [followMovedInstanceStep, followHealedInstanceStep, assignSharedVolumeStep, inUseStep],
       depsFor,
       isReadyOfMember: (draft) =>
         draft.status.member !== undefined && !isOnRemovedMember(draft, depsFor(draft)),
@@ -110,7 +114,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
             change.before !== undefined &&
             (hasSpecChanged(change) || change.before.status?.member !== change.after?.status?.member),
           waits: (volume) =>
-            volume.status?.member === undefined || cannotMove(volume) || isEvacuated(world, volume),
+            volume.status?.member === undefined || cannotMove(volume) || isEvacuated(clusterView, volume),
         }),
         // Stranded volumes are polled, because their target depends on everything that affects the placement of their
         // instances.
@@ -140,7 +144,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: hasSpecChanged,
           waits: isArriving,
         }),
-        enqueueReferencedObjects(world, resource, clock),
+        enqueueReferencedObjects(clusterView, resource, clock),
         enqueueOnChange(profiles, storageVolumes, clock, {
           when: hasSpecChanged,
           concerns: isInSameNamespace,
@@ -155,20 +159,20 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   );
 }
 
-function isEvacuated({ informers }: World, volume: StorageVolume | undefined): boolean {
+function isEvacuated({ informers }: ClusterView, volume: StorageVolume | undefined): boolean {
   return informers.members.get(volume?.status?.member ?? '')?.spec.evacuated === true;
 }
 
-function findRefuge(world: World, maintenance: MaintenanceDeps, key: string): string | undefined {
-  const volume = world.informers.storageVolumes.get(key);
-  const member = world.informers.members.get(volume?.status?.member ?? '');
+function findRefuge(clusterView: ClusterView, maintenance: MaintenanceDeps, key: string): string | undefined {
+  const volume = clusterView.informers.storageVolumes.get(key);
+  const member = clusterView.informers.members.get(volume?.status?.member ?? '');
   if (member?.spec.evacuated !== true) return undefined;
   const stranded = maintenance.listStranded(member.metadata.name).find((one) => keyOf(one.volume) === key);
   return stranded && planStrandedVolumeMove(stranded, member, maintenance).to;
 }
 
 function findAnyMember(
-  informers: World['informers'],
+  informers: ClusterView['informers'],
   { metadata, spec }: Pick<StorageVolume, 'metadata' | 'spec'>,
 ): string | undefined {
   const pool = informers.storagePools.get(spec.pool);
@@ -189,7 +193,7 @@ function findAnyMember(
 
 /** The member of the original, if a Transfer gives a volume a new name in its namespace. */
 function findFormerMember(
-  { storageVolumes, transfers }: World['informers'],
+  { storageVolumes, transfers }: ClusterView['informers'],
   { metadata: { namespace = 'default' }, spec: { from } }: Pick<StorageVolume, 'metadata' | 'spec'>,
 ): string | undefined {
   const transfer = transfers.get(formatKey({ namespace, name: from?.name ?? '' }))?.spec;

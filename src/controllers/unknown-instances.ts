@@ -7,14 +7,14 @@ import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
-import type { World } from './views/world.ts';
+import type { ClusterView } from './views/cluster-view.ts';
 
 /**
  * Marks the state of an offline member's instances as unknown. Their host reverts that when the member is online again: see
  * `isMemberOffline`.
  */
 export function createUnknownInstancesController(
-  { informers: { instances, members }, ledger }: World,
+  { informers: { instances, members }, ledger }: ClusterView,
   tools: ControllerTools,
 ): Controller {
   const { clusterApi, clock } = tools;

@@ -35,10 +35,10 @@ async function reconcile(tools: Tools, name: string, signal: AbortSignal): Promi
   const { clusterApi, clock } = tools;
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined) return undefined;
-  const world = await readUpgradeInputs(clusterApi, signal);
-  const { status: upgrade, order } = planUpgrade(stored, world, clock.now());
+  const clusterView = await readUpgradeInputs(clusterApi, signal);
+  const { status: upgrade, order } = planUpgrade(stored, clusterView, clock.now());
   const fieldManager = controllerComponent;
-  if (order !== undefined && world.members.some(({ metadata }) => metadata.name === order.member))
+  if (order !== undefined && clusterView.members.some(({ metadata }) => metadata.name === order.member))
     await clusterApi.mergePatch(
       members,
       { name: order.member },

@@ -1,5 +1,5 @@
 import { apiError } from '../api/api-error.ts';
-import { withoutVolumes } from '../api/capture/consistency.ts';
+import { withoutVolumeSnapshots } from '../api/capture/consistency.ts';
 import { explainMissingVolumeSnapshot } from '../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../api/copy-labels-and-annotations.ts';
 import { isTrue, findCondition } from '../api/conditions.ts';
@@ -56,7 +56,7 @@ export async function* exportArchive(
     const now = chosen ?? (await takeTemporarySnapshot(job, of, withVolumes));
     const whole = withVolumes
       ? yield* exportVolumes(client, subject, now, spoolDirectory)
-      : { ...subject, capture: withoutVolumes(now.status?.capture) };
+      : { ...subject, capture: withoutVolumeSnapshots(now.status?.capture) };
     const exported = [];
     for (const one of taken) {
       const name = shortNameOf(one);
@@ -67,7 +67,7 @@ export async function* exportArchive(
         expiresAt,
         description,
         settings,
-        capture: withoutVolumes(one.status?.capture),
+        capture: withoutVolumeSnapshots(one.status?.capture),
         ...disk,
       });
     }

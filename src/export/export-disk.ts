@@ -12,7 +12,7 @@ import { createDeadline, renewDeadlinePerChunk } from '../base/deadline.ts';
 import { openNamelessFile, readRange } from '../base/nameless-file.ts';
 import { streamFile } from '../base/tar/plain-files.ts';
 import { retryDuringElection } from '../runtime/retry-during-election.ts';
-import { sendContent } from '../runtime/send-content.ts';
+import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
 import type { Client } from '../restore/client.ts';
 
 const mebibyte = 1024 ** 2;
@@ -34,7 +34,7 @@ export async function* exportDisk(
   const { signal } = stall;
   const request = { method: 'GET', path: `${resourcePath(snapshots, metadata)}/content` } as const;
   const open = (): Promise<IncomingMessage> =>
-    retryDuringElection(() => (signal.throwIfAborted(), sendContent(endpoint, request, signal)));
+    retryDuringElection(() => (signal.throwIfAborted(), sendStreamingRequest(endpoint, request, signal)));
   let response = await open();
   try {
     yield Buffer.alloc(0);

@@ -1,7 +1,7 @@
 import { hasFeature } from '../api/cluster/features.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { clusterName } from '../api/names.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
@@ -39,11 +39,11 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
   // The other informers are not awaited: a leader on an earlier release may not know their kinds, or moves.
   const { clusters, images, instances, members, networks, pools, profiles } = informers;
   const needed = [clusters, images, instances, members, networks, pools, profiles];
-  await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
+  await raceWithAbort(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
   // deleted instance.
   if (hasFeature(clusters.get(clusterName)?.status, 'trash'))
-    await orAborted(informers.trash.synced, signal).catch(() => undefined);
+    await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
   await deps.onSynced?.();
   if (signal.aborted) return;
   await Promise.all([

@@ -6,7 +6,7 @@ import type { Uploads } from './image/uploads.ts';
 import type { AgentInformers, InformerFactory } from './informers.ts';
 import type { GetFromLinkedCluster } from './instance/start/failover-check.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
-import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
+import type { OpenLinkedClusterDisk, OpenRemoteSource } from './transfer/remote-source.ts';
 import type { ConfirmRunning } from './instance/start/await-dependencies.ts';
 
 export interface HostAgentDeps extends AgentTools {
@@ -17,7 +17,7 @@ export interface HostAgentDeps extends AgentTools {
   readonly createInformer: InformerFactory;
   readonly fetchContent: FetchContent;
   readonly openRemoteSource: OpenRemoteSource;
-  readonly openLinkedSource: OpenLinkedSource;
+  readonly openLinkedSource: OpenLinkedClusterDisk;
   readonly askLinked: GetFromLinkedCluster;
   readonly uploads: Uploads;
   /** Absent where the agent runs without other members. */

@@ -31,7 +31,7 @@ import { createOvnDriver } from './network/ovn/ovn-driver.ts';
 import { WireGuardDevice } from './network/wireguard/wireguard-device.ts';
 import { OvnHost } from './ovn/ovn-host.ts';
 import { createRecordStore } from './record-store.ts';
-import { createIdBook, type IdRangeAllocator } from './storage/id-book.ts';
+import { createIdRangeAllocator, type IdRangeAllocator } from './storage/id-range-allocator.ts';
 import { createBtrfsDriver } from './storage/btrfs/btrfs-driver.ts';
 import { createCephDriver } from './storage/ceph/ceph-driver.ts';
 import { createCephfsDriver } from './storage/ceph/fs/cephfs-driver.ts';
@@ -136,7 +136,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   await Promise.allSettled([places.networks, places.ports, places.records].map(removeStaleTempFiles));
   const pulls = await listDirectory(places.pulls);
   await Promise.allSettled(pulls.map((name) => removePullWorkspace(commands, join(places.pulls, name))));
-  const ids = createIdBook(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
+  const ids = createIdRangeAllocator(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
   const sessions = createSessionRunner(commands, places.sessions);
   const trees = {
     commands,

@@ -18,7 +18,7 @@ export interface JobRequest {
   readonly isForeign?: boolean;
 }
 
-export type Work = (report: ReportProgress, signal: AbortSignal) => Promise<void>;
+export type JobFunction = (report: ReportProgress, signal: AbortSignal) => Promise<void>;
 
 /**
  * Background work that is too long for a reconcile, which holds a worker. A reconcile starts a job and reports its
@@ -29,7 +29,7 @@ export interface Jobs {
    * Starts the job if necessary, and returns its progress. After a failure, the next call throws the error, and the
    * one after that restarts the job.
    */
-  ensure(request: JobRequest, work: Work): string;
+  ensure(request: JobRequest, work: JobFunction): string;
   /** Returns the job's progress, or undefined if it is not running. Throws like `ensure`. */
   find(request: Pick<JobRequest, 'doing' | 'on'>): string | undefined;
   /** Whether the subject has a job. */
@@ -107,7 +107,7 @@ export function createJobs(options: JobsOptions): Jobs {
     return stack.move();
   }
 
-  async function runJob(request: JobRequest, job: Job, work: Work): Promise<void> {
+  async function runJob(request: JobRequest, job: Job, work: JobFunction): Promise<void> {
     const { on, alsoOn = [] } = request;
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
@@ -130,7 +130,7 @@ export function createJobs(options: JobsOptions): Jobs {
     for (const wake of job.wakers.values()) wake();
   }
 
-  function begin(request: JobRequest, work: Work): string {
+  function begin(request: JobRequest, work: JobFunction): string {
     const { on, alsoOn = [], doing, wake } = request;
     const wakers = new Map([[doing, wake]]);
     const last = jobs.get(on);

@@ -1,5 +1,5 @@
 import { createDeadline } from '../base/deadline.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import { isTrusted, type Call, type LxdOperation, type RouteGroup, type TrackedOperation } from './call.ts';
 import { isQueryFlagSet } from './collection.ts';
 import { serveEvents } from './events.ts';
@@ -79,7 +79,7 @@ async function waitForOperation(call: Call): Promise<Reply> {
   if (tracked === undefined) return syncResponse((await getToken(call)).token);
   const seconds = text.startsWith('-') ? longestWaitSeconds : Math.min(Number(text), longestWaitSeconds);
   using deadline = createDeadline(call.clock, seconds * 1_000, 'waiting for the operation', call.signal);
-  await orAborted(tracked.finished, deadline.signal).catch(() => undefined);
+  await raceWithAbort(tracked.finished, deadline.signal).catch(() => undefined);
   return syncResponse(tracked.shown);
 }
 

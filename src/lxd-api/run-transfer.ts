@@ -10,7 +10,7 @@ import { waitFor, waitUntil } from '../runtime/wait-for.ts';
 import type { Call } from './call.ts';
 import { diskTimeoutMs } from './instances/follow.ts';
 import { LxdError } from './reply.ts';
-import { create } from './resources/writes.ts';
+import { createObject } from './resources/writes.ts';
 import type { CopyJob } from './instances/grant-copy.ts';
 
 /** Copies or moves an instance or volume with its snapshots, also to another project. */
@@ -27,7 +27,7 @@ export async function startTransfer(
   const name = `${source.metadata.name.slice(0, 50)}-${randomBytes(3).toString('hex')}`;
   const spec = { ...wanted, of: buildTargetReference(source) };
   const metadata = { name, namespace: source.metadata.namespace ?? '', ...(annotations && { annotations }) };
-  const created = await create(call, transfers, metadata, { spec });
+  const created = await createObject(call, transfers, metadata, { spec });
   return {
     isCreatorOf: ({ spec: { from } }) => from?.kind === transfers.kind && from.name === name,
     follow: () => followTransfer(call, source, created),

@@ -5,7 +5,7 @@ import type { Member } from '../api/generated/member.ts';
 import { clusters, members } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { clusterRules } from '../lxd/cluster-settings.ts';
-import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
+import { toLxdConfig, writeConfig } from '../lxd/views/config-view.ts';
 import { isTrusted, type Call, type RouteGroup } from './call.ts';
 import { checkEtag, etagOf } from './etag.ts';
 import { findObject, getObject } from './objects.ts';
@@ -100,7 +100,7 @@ async function showServer(
     .get(secrets, trustPasswordSecretRef, call.signal)
     .catch(ignoreReasons('Forbidden'));
   return {
-    ...showConfig(clusterRules, cluster),
+    ...toLxdConfig(clusterRules, cluster),
     ...(member && { [memberAddressKey]: member.spec.address }),
     ...(secret && { [passwordKey]: true }),
   };
@@ -120,11 +120,11 @@ async function changeServer(call: Call): Promise<Reply> {
     async change(stored) {
       shown = await showServer(call, stored, member);
       checkEtag(call, etagOf(shown));
-      const kept = isPatch ? showConfig(clusterRules, stored) : {};
+      const kept = isPatch ? toLxdConfig(clusterRules, stored) : {};
       return writeConfig(clusterRules, stored, { ...kept, ...config });
     },
     settle: async (changed) =>
-      member && changeAddresses(call, member, address, [shown, showConfig(clusterRules, changed)]),
+      member && changeAddresses(call, member, address, [shown, toLxdConfig(clusterRules, changed)]),
   });
   if (password !== true && (password !== '' || passwordKey in shown))
     await storeTrustPassword(call.clusterApi, asText(password), call.signal);

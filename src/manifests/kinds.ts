@@ -24,21 +24,21 @@ export interface KindResolver {
 const known: readonly AnyResource[] = [...Object.values(builtin), ...Object.values(generated)];
 
 /** A CustomResourceDefinition, which need not have been validated. */
-export type Definition = KubernetesObject & { readonly spec?: unknown };
+export type KindDefinition = KubernetesObject & { readonly spec?: unknown };
 
 export async function readDefinitions(
   clusterApi: Pick<ClusterReader, 'list'>,
   signal: AbortSignal,
-): Promise<readonly Definition[]> {
+): Promise<readonly KindDefinition[]> {
   return (await clusterApi.list(builtin.customResourceDefinitions, {}, signal)).items;
 }
 
-export function listKinds(definitions: readonly Definition[]): KindResolver {
+export function listKinds(definitions: readonly KindDefinition[]): KindResolver {
   return createKinds([...known, ...definitions.flatMap(listKindsOfCrd)]);
 }
 
 /** Returns the kinds that a CustomResourceDefinition serves; none for another object. It need not have been validated. */
-export function listKindsOfCrd(object: Definition): readonly AnyResource[] {
+export function listKindsOfCrd(object: KindDefinition): readonly AnyResource[] {
   if (object.kind !== builtin.customResourceDefinitions.kind || !isJsonObject(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
   const { kind, plural } = isJsonObject(names) ? names : {};

@@ -3,7 +3,7 @@ import type { Condition } from '../api/meta.ts';
 import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
 
-export interface Findings {
+export interface ManifestFindings {
   /** Messages about what was not applied. */
   readonly problems: readonly Diagnostic[];
   /** Messages about what was applied, but perhaps not as its author meant. */
@@ -15,7 +15,7 @@ export const problemsCondition = 'ManifestProblems';
 /** Sets the condition in the object's status, or removes the condition if there is nothing to report. */
 export function reportFindings(
   status: { conditions?: Condition[] | undefined },
-  { problems, warnings }: Findings,
+  { problems, warnings }: ManifestFindings,
   nowMs: number,
 ): void {
   const all = [...problems, ...warnings];
@@ -24,10 +24,14 @@ export function reportFindings(
     return;
   }
   const reason = problems.length > 0 ? 'NotApplied' : 'AppliedWithWarnings';
-  setCondition(status, { type: problemsCondition, status: 'True', reason, message: summarize(all) }, nowMs);
+  setCondition(
+    status,
+    { type: problemsCondition, status: 'True', reason, message: summarizeFindings(all) },
+    nowMs,
+  );
 }
 
-export function summarize([first, ...others]: readonly Diagnostic[]): string {
+export function summarizeFindings([first, ...others]: readonly Diagnostic[]): string {
   return `${first === undefined ? '' : formatBriefly(first)}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
 }
 

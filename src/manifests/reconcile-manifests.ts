@@ -10,7 +10,7 @@ import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { invalidateChangedObjects } from './applied-objects.ts';
 import { inventoryName } from './inventory.ts';
-import type { Findings } from './problems-condition.ts';
+import type { ManifestFindings } from './problems-condition.ts';
 import { createDirectoryReader, type DirectoryFiles } from './read-directory.ts';
 import {
   syncDirectory,
@@ -26,7 +26,7 @@ export interface ManifestsDeps {
   /** Returns the store's revision. */
   readonly revision: () => number;
   /** Called after every pass. If it fails, the pass is retried as after any other failure. */
-  readonly publish?: (findings: Findings, signal: AbortSignal) => Promise<void>;
+  readonly publish?: (findings: ManifestFindings, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -39,7 +39,10 @@ const recheckMs = 60_000;
 const backoff = { initialMs: 500, maxMs: 30_000 };
 
 /** Runs one pass. A recheck also reads every file again and reverts drift; other passes handle only changed files and retries. */
-export type Sync = (options: { readonly isRecheck: boolean }, signal: AbortSignal) => Promise<SyncResult>;
+export type ManifestSync = (
+  options: { readonly isRecheck: boolean },
+  signal: AbortSignal,
+) => Promise<SyncResult>;
 
 /** Keeps the cluster equal to the files of a directory until the signal aborts. */
 export async function reconcileManifests(
@@ -51,7 +54,7 @@ export async function reconcileManifests(
   const { clock, random } = deps;
   const changes = watchDirectory(source.directory, deps);
   const report = createReporter(deps, source);
-  const sync = createSync(deps, source);
+  const sync = createManifestSync(deps, source);
   let failures = 0;
   let recheckAtMs = -Infinity;
 
@@ -141,10 +144,10 @@ function createReporter(
 }
 
 /** `revision` returns the store's revision. */
-export function createSync(
+export function createManifestSync(
   deps: SyncDeps & { readonly revision: () => number },
   source: ManifestSource,
-): Sync {
+): ManifestSync {
   const read = createDirectoryReader(source.directory);
   const memory: SyncCache = { parsed: new WeakMap(), applied: new Map() };
   let settled:

@@ -2,7 +2,7 @@ import { builtInKinds } from '../apiserver/schema/builtin/built-in-kinds.ts';
 import { objectMetaSchema } from '../apiserver/schema/builtin/object-meta-schema.ts';
 import { asObject, isJsonObject } from '../base/json-object.ts';
 import type { Schema } from '../documents/to-json.ts';
-import { formatKind, listKindsOfCrd, type Definition } from './kinds.ts';
+import { formatKind, listKindsOfCrd, type KindDefinition } from './kinds.ts';
 import type { ObjectRef } from './object-ref.ts';
 
 /** Returns the schema of a whole object. That of an unknown kind describes only the metadata. */
@@ -11,7 +11,7 @@ export type FindSchema = (ref: Pick<ObjectRef, 'apiVersion' | 'kind'>) => Schema
 const text: Schema = { type: 'string' };
 
 /** Of two definitions of one kind, the later one wins. */
-export function createSchemaFinder(definitions: readonly Definition[]): FindSchema {
+export function createSchemaFinder(definitions: readonly KindDefinition[]): FindSchema {
   const declared = new Map<string, unknown>(definitions.flatMap(listSchemas));
   for (const { group, version, kind, schema } of builtInKinds)
     declared.set(formatKind({ apiVersion: group === '' ? version : `${group}/${version}`, kind }), schema);
@@ -24,7 +24,7 @@ export function createSchemaFinder(definitions: readonly Definition[]): FindSche
   };
 }
 
-function listSchemas(definition: Definition): readonly (readonly [string, unknown])[] {
+function listSchemas(definition: KindDefinition): readonly (readonly [string, unknown])[] {
   const versions = isJsonObject(definition.spec) ? definition.spec['versions'] : undefined;
   const entries = (Array.isArray(versions) ? versions : []).filter(isJsonObject);
   const byName = new Map(entries.map(({ name, schema }) => [name, asObject(schema)['openAPIV3Schema']]));

@@ -14,11 +14,11 @@ import {
   withRemovedObjects,
   writeInventory,
 } from './inventory.ts';
-import { listKinds, readDefinitions, type Definition, type KindResolver } from './kinds.ts';
+import { listKinds, readDefinitions, type KindDefinition, type KindResolver } from './kinds.ts';
 import { describeRef, formatRef, refOf } from './object-ref.ts';
 import { parseManifest, readObjects, type ManifestText, type ParsedFile } from './parse-manifest.ts';
 import { planDirectory, type DesiredObject } from './plan-directory.ts';
-import type { Findings } from './problems-condition.ts';
+import type { ManifestFindings } from './problems-condition.ts';
 import { pruneObjects } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
 import { createSchemaFinder } from './schemas.ts';
@@ -35,7 +35,7 @@ export interface SyncDeps {
   readonly logger: Logger;
 }
 
-export interface SyncResult extends Findings {
+export interface SyncResult extends ManifestFindings {
   readonly inventory: ConfigMap;
 }
 
@@ -146,7 +146,7 @@ async function applyOne(
 
 export function parseDirectory(
   files: DirectoryFiles,
-  definitions: readonly Definition[],
+  definitions: readonly KindDefinition[],
   cache: ParseCache,
 ): readonly (ParsedFile | Diagnostic)[] {
   const budget = createExpansionBudget(

@@ -1,7 +1,7 @@
 import { parseSmallJson } from '../base/json-limits.ts';
 import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 import { apiError } from '../api/api-error.ts';
-import { jsonResponse, type HttpResponse } from '../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../apiserver/http/response.ts';
 import { connectionOf, type Exchange } from '../apiserver/http/exchange.ts';
 import { readBody } from '../apiserver/http/request-body.ts';
 import type { PeerDirectory } from '../consensus/membership/membership.ts';

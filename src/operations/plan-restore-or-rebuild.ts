@@ -1,4 +1,4 @@
-import { hasVolumes } from '../api/capture/with-volumes.ts';
+import { includesVolumeSnapshots } from '../api/capture/with-volumes.ts';
 import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
@@ -41,7 +41,7 @@ export function planRestoreOrRebuild(facts: OperationFacts): Step {
   if (due !== undefined)
     return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
   if (request !== undefined) return followMember(facts, request);
-  if (spec.withVolumes === undefined && hasVolumes(facts.snapshot))
+  if (spec.withVolumes === undefined && includesVolumeSnapshots(facts.snapshot))
     return fail('HasVolumes', 'the snapshot has volumes; set spec.withVolumes of the Operation');
   const wait = planClaimWait(facts);
   if (wait !== undefined) return wait;

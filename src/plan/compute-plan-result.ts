@@ -22,7 +22,7 @@ import { listChanges, type ChangeList, type ListedChange } from './list-changes.
 import { readPlanSpec } from './read-spec.ts';
 import { Sandbox } from './sandbox.ts';
 import { Scenario } from './scenario.ts';
-import { summarize } from './summarize.ts';
+import { summarizePlan } from './summarize.ts';
 
 /** Sends the caller's changes to a sandbox, and then forecasts their effects. */
 export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, user: User): Promise<Plan> {
@@ -47,7 +47,7 @@ export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, 
   const send = (request: ApiRequest): Promise<void> => sandbox.sendAsController(request);
   if (sandbox.store.entries.size > 0 || list.changes.some(({ object }) => awaitsMove(sandbox, object)))
     await forecastAll(scenario, { send, registry: sandbox.registry, clock: deps.clock, signal });
-  return summarize(scenario, { ...deps, user }, warnings);
+  return summarizePlan(scenario, { ...deps, user }, warnings);
 }
 
 /** An unchanged manifest may still ask for a move that is not carried out. */

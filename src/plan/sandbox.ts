@@ -16,7 +16,7 @@ import { createQuotas } from '../apiserver/quota/quotas.ts';
 import { createKindRegistry } from '../apiserver/registry/create-kind-registry.ts';
 import type { KindRegistry } from '../apiserver/registry/kind-registry.ts';
 import { prefixOf, storageKey } from '../apiserver/registry/storage-key.ts';
-import { isReview } from '../apiserver/reviews/answer-review.ts';
+import { isReview } from '../apiserver/reviews/serve-access-review.ts';
 import { decodeStoredJson } from '../apiserver/schema/decode-json.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
 import { dispatch, type DispatchDeps } from '../apiserver/verbs/dispatch.ts';

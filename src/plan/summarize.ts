@@ -1,15 +1,15 @@
-import { effectTypes, levelOfEffects, plans, type Plan } from '../api/plan.ts';
+import { effectTypes, severityOfEffects, plans, type Plan } from '../api/plan.ts';
 import type { WriteDeps } from '../apiserver/admission/admission-rule.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import type { AffectedObject, Scenario } from './scenario.ts';
 
-export interface Reader extends Pick<WriteDeps, 'authorizer' | 'registry'> {
+export interface PlanViewer extends Pick<WriteDeps, 'authorizer' | 'registry'> {
   readonly user: User;
 }
 
 const maxWarnings = 100;
 
-export function summarize(scenario: Scenario, reader: Reader, warnings: readonly string[]): Plan {
+export function summarizePlan(scenario: Scenario, reader: PlanViewer, warnings: readonly string[]): Plan {
   const affected = scenario.listAffected();
   const types = affected.flatMap(({ effects }) => effects.map(({ type }) => type));
   const byType = Map.groupBy(types, (type) => type);
@@ -17,7 +17,7 @@ export function summarize(scenario: Scenario, reader: Reader, warnings: readonly
   return {
     apiVersion: plans.apiVersion,
     kind: plans.kind,
-    level: levelOfEffects([...byType.keys()]),
+    level: severityOfEffects([...byType.keys()]),
     counts: Object.fromEntries(
       effectTypes.flatMap((type) => (byType.has(type) ? [[type, byType.get(type)?.length]] : [])),
     ),
@@ -32,7 +32,7 @@ export function summarize(scenario: Scenario, reader: Reader, warnings: readonly
 
 export function isVisible(
   { apiVersion, kind, name, namespace, isRequested }: AffectedObject,
-  { authorizer, registry, user }: Reader,
+  { authorizer, registry, user }: PlanViewer,
 ): boolean {
   if (isRequested === true) return true;
   const served = registry

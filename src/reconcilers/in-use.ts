@@ -26,7 +26,7 @@ export const inUseProtectionStep: Step<KubernetesObject, InUseDeps> = {
 };
 
 /** Reports which objects refer to this one and, during deletion, which members still have to clean up. */
-export const inUse: Step<KubernetesObject, InUseDeps> = {
+export const inUseStep: Step<KubernetesObject, InUseDeps> = {
   condition: 'InUse',
   isBookkeeping: true,
   run(draft, { listUsers, listHolders }) {

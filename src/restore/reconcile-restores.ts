@@ -28,8 +28,8 @@ import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { maxRestoreDurationMs } from './apply/claim-instances.ts';
 import { finishSwaps } from './apply/swap-disks.ts';
 import { findConflicts } from './plan/plan-refill.ts';
-import type { Job } from './restore-job.ts';
-import { runRestore, type Outcome, type RunDeps } from './run-restore.ts';
+import type { RestoreJob } from './restore-job.ts';
+import { runRestore, type RestoreOutcome, type RunDeps } from './run-restore.ts';
 import { nameContentsSecret } from './sources/read-contents.ts';
 import { undoRefill, undoRestore } from './undo-restore.ts';
 
@@ -46,7 +46,8 @@ export interface RestoreDeps extends RunDeps {
   readonly logger: Logger;
 }
 
-type WorkerDeps = Pick<Job, 'whileIdle'> & RestoreDeps & { readonly informer: Informer<BackupRestore> };
+type WorkerDeps = Pick<RestoreJob, 'whileIdle'> &
+  RestoreDeps & { readonly informer: Informer<BackupRestore> };
 
 const fieldManager = 'muster-restore';
 const maxAttempts = 3;
@@ -119,7 +120,7 @@ async function reconcile(
 async function attempt(
   deps: WorkerDeps,
   restore: BackupRestore,
-  refusal: Outcome | undefined,
+  refusal: RestoreOutcome | undefined,
   until: AbortSignal,
 ): Promise<void> {
   using stack = new DisposableStack();
@@ -142,7 +143,7 @@ async function attempt(
     requestedBy: of && requester.name,
     purges: true,
   } as const;
-  const buildJob = (signal: AbortSignal): Job => {
+  const buildJob = (signal: AbortSignal): RestoreJob => {
     const common = { namespace: to?.namespace ?? of?.namespace ?? systemNamespace, signal, lasting };
     return {
       restore,
@@ -195,7 +196,7 @@ async function attempt(
   await clusterApi.delete(secrets, nameContentsSecret(restore), {}, until);
 }
 
-function describeNotStarted(cause: string): Outcome {
+function describeNotStarted(cause: string): RestoreOutcome {
   const message = `all disks are restored, but some instances may still be stopped, outside their set, or without their restored settings: ${cause}`;
   return { phase: 'Failed', reason: restoreNotStartedReason, message };
 }
@@ -224,7 +225,7 @@ async function writeStatus(
   { clusterApi, clock }: RestoreDeps,
   claimed: BackupRestore,
   fields: BackupRestoreStatus,
-  { reason, message }: Pick<Outcome, 'message' | 'reason'>,
+  { reason, message }: Pick<RestoreOutcome, 'message' | 'reason'>,
   signal: AbortSignal,
 ): Promise<BackupRestore> {
   return retryOnConflict(async () => {

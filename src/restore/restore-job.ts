@@ -13,7 +13,7 @@ import { listAll, read, type Client } from './client.ts';
 import { findResource, selectKind } from './kinds.ts';
 
 /** One attempt at a restore. Both clients are in the target namespace. */
-export interface Job {
+export interface RestoreJob {
   readonly restore: BackupRestore;
   /** The requester, who creates and changes the objects. */
   readonly user: Client;
@@ -33,7 +33,7 @@ export interface Job {
  * Starts a job that lasts for one request, with only the permissions of its user. It has no stored BackupRestore, so no
  * other member takes it over.
  */
-export function startJob(client: Client, name: string): Job {
+export function startJob(client: Client, name: string): RestoreJob {
   const { apiVersion, kind } = backupRestores;
   const restore = { apiVersion, kind, metadata: { name, uid: randomUUID() }, spec: { backup: name } };
   const user = { ...client, troubleMs: 5_000 };
@@ -42,18 +42,21 @@ export function startJob(client: Client, name: string): Job {
 }
 
 /** Returns the same job without its cancellation signal, for work that must finish. */
-export function ignoreCancellation(job: Job): Job {
+export function ignoreCancellation(job: RestoreJob): RestoreJob {
   const { lasting: signal } = job.own;
   return { ...job, user: { ...job.user, signal }, own: { ...job.own, signal } };
 }
 
-export function isCreatedBy({ restore }: Pick<Job, 'restore'>, { metadata }: KubernetesObject): boolean {
+export function isCreatedBy(
+  { restore }: Pick<RestoreJob, 'restore'>,
+  { metadata }: KubernetesObject,
+): boolean {
   return metadata.annotations?.[restoredByAnnotation] === restore.metadata.uid;
 }
 
 /** Creates the object exactly once, with the mark by which a failed restore finds it. */
 export async function createWithRestoreMarker<T extends KubernetesObject>(
-  job: Job,
+  job: RestoreJob,
   resource: Resource<T>,
   object: T,
   { clusterApi, lasting }: Client = job.user,
@@ -140,7 +143,7 @@ export async function reread<T extends KubernetesObject>(
 }
 
 export function listExistingObjects<T extends KubernetesObject>(
-  { own }: Job,
+  { own }: RestoreJob,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
   return listAll(own, resource, resource.namespaced ? { namespace: own.namespace } : {});
@@ -148,7 +151,7 @@ export function listExistingObjects<T extends KubernetesObject>(
 
 /** Lists at least the objects that the job has created or claimed. */
 export async function listCreatedOrClaimedObjects<T extends KubernetesObject>(
-  job: Job,
+  job: RestoreJob,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
   if (job.created === undefined) return listExistingObjects(job, resource);

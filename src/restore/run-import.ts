@@ -6,9 +6,9 @@ import { applyPlan } from './apply/apply-plan.ts';
 import { releaseImage } from './apply/stage-disk.ts';
 import { describeState, isReady, type Client } from './client.ts';
 import type { ImportRequest } from './plan/plan-import.ts';
-import { ignoreCancellation, listCreatedOrClaimedObjects, startJob, type Job } from './restore-job.ts';
+import { ignoreCancellation, listCreatedOrClaimedObjects, startJob, type RestoreJob } from './restore-job.ts';
 import { receiveExport, type Upload } from './sources/export-source.ts';
-import type { Source } from './sources/source.ts';
+import type { RestoreSource } from './sources/source.ts';
 import { undoRestore } from './undo-restore.ts';
 
 /**
@@ -27,7 +27,7 @@ export async function importArchive(
   const accepted: { about?: Pick<ImportStatus, 'name' | 'notes' | 'uid'>; member?: string | undefined } = {};
   try {
     const plan = await receiveExport(receiving, order, upload);
-    const follow: Source['follow'] = (seen) => {
+    const follow: RestoreSource['follow'] = (seen) => {
       // The volumes of an instance come first, and are deleted again unless the instance is created too.
       if (seen.kind !== order.kind && accepted.about === undefined) return;
       const about = (accepted.about ??= {
@@ -61,7 +61,7 @@ export async function importArchive(
   report({ phase: 'Succeeded', name: '', notes: [], ...accepted.about, member: accepted.member });
 }
 
-async function undo(job: Job, error: unknown): Promise<string> {
+async function undo(job: RestoreJob, error: unknown): Promise<string> {
   const outcome = await undoRestore(job, []).then(
     () => 'everything that was created has been removed',
     (failure: unknown) => `what was created is not yet deleted: ${describeError(failure)}`,
@@ -69,7 +69,7 @@ async function undo(job: Job, error: unknown): Promise<string> {
   return `${describeError(error)}; ${outcome}`;
 }
 
-async function leave(job: Job, name: string, error: unknown): Promise<string> {
+async function leave(job: RestoreJob, name: string, error: unknown): Promise<string> {
   for (const image of await listCreatedOrClaimedObjects(job, images).catch(() => []))
     await releaseImage(job, image, true);
   // A conflict means that the imported object was deleted.

@@ -29,7 +29,7 @@ import { checkSpace } from './plan/check-space.ts';
 import { listInstancesToStop } from './plan/list-instances-to-stop.ts';
 import { findConflicts, planRefill } from './plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type InstanceOrVolume } from './plan/restore-plan.ts';
-import { listExistingObjects, patchIfUnchanged, type Job } from './restore-job.ts';
+import { listExistingObjects, patchIfUnchanged, type RestoreJob } from './restore-job.ts';
 import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
 import type { PlanningSource } from './sources/source.ts';
 import { openTrashSource } from './sources/trash-source.ts';
@@ -39,7 +39,7 @@ export interface RunDeps extends DestinationDeps {
   readonly readStagingBytes: (member: string, signal: AbortSignal) => Promise<number>;
 }
 
-export interface Outcome {
+export interface RestoreOutcome {
   readonly phase: 'Cancelled' | 'Failed' | 'Succeeded';
   readonly reason: string;
   readonly message: string;
@@ -48,7 +48,7 @@ export interface Outcome {
 const maxRounds = 3;
 
 /** Checks the restore, and carries it out. The caller undoes any outcome but success. */
-export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
+export async function runRestore(deps: RunDeps, job: RestoreJob): Promise<RestoreOutcome> {
   const { of, snapshot } = job.restore.spec;
   // Tenants can read the message of a rejection, so it must not name the backup destination.
   let reason = 'BackupUnreadable';
@@ -85,7 +85,7 @@ export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
  */
 async function planWithClaims(
   deps: RunDeps,
-  job: Job,
+  job: RestoreJob,
   of: BackupRestoreOf,
   source: PlanningSource,
 ): Promise<RestorePlan> {
@@ -109,7 +109,7 @@ async function planWithClaims(
 
 async function withSpace(
   deps: RunDeps,
-  job: Job,
+  job: RestoreJob,
   facts: ClusterFacts,
   plan: RestorePlan,
 ): Promise<RestorePlan> {
@@ -125,7 +125,7 @@ async function withSpace(
 }
 
 /** Accepts a refill. That cancels any older refill of the same objects, and this function waits for it to end. */
-async function prepareRefill({ own, restore, report }: Job): Promise<void> {
+async function prepareRefill({ own, restore, report }: RestoreJob): Promise<void> {
   if (restore.status?.phase === 'Running') return;
   await poll(own, maxRestoreDurationMs, async () => {
     const restores = await listAll(own, backupRestores);
@@ -145,13 +145,13 @@ async function prepareRefill({ own, restore, report }: Job): Promise<void> {
   await report('in progress', { phase: 'Running' });
 }
 
-function openSource(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<PlanningSource> {
+function openSource(deps: RunDeps, job: RestoreJob, of: BackupRestoreOf): Promise<PlanningSource> {
   const { schedule, trashItem } = job.restore.spec;
   if (trashItem !== undefined) return openTrashSource(job, trashItem);
   return schedule === undefined ? openUploadSource(job) : openBackupSource(deps, job, of, schedule);
 }
 
-async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
+async function readFacts(job: RestoreJob, of: BackupRestoreOf): Promise<ClusterFacts> {
   const { spec } = job.restore;
   return {
     request: { ...spec, of },
@@ -166,7 +166,7 @@ async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
 
 async function readStaging(
   { readStagingBytes }: RunDeps,
-  { own }: Job,
+  { own }: RestoreJob,
   facts: ClusterFacts,
 ): Promise<ReadonlyMap<string, number>> {
   const online = facts.members.map(({ metadata }) => metadata.name).filter((name) => isOnline(facts, name));
@@ -176,7 +176,7 @@ async function readStaging(
   return new Map(await Promise.all(online.map(read)));
 }
 
-function checkDiskID({ restore }: Job, existing: InstanceOrVolume | undefined): void {
+function checkDiskID({ restore }: RestoreJob, existing: InstanceOrVolume | undefined): void {
   // The disk ID is compared only in the first attempt, because the undo of an earlier attempt replaces the disk itself.
   const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
   if (existing !== undefined && readDiskID(existing) !== diskID)
@@ -184,7 +184,7 @@ function checkDiskID({ restore }: Job, existing: InstanceOrVolume | undefined): 
 }
 
 /** Throws if another restore overwrites the same disk, because the one that fails would revert the other's work. */
-async function checkRivals({ own, report, restore }: Job, wanted: SnapshotOf[]): Promise<void> {
+async function checkRivals({ own, report, restore }: RestoreJob, wanted: SnapshotOf[]): Promise<void> {
   // Publishes its own disks first, so that of two concurrent restores at least one sees the other.
   await report('checking other restores', { restored: wanted });
   for (const other of await listAll(own, backupRestores)) {

@@ -15,7 +15,14 @@ import { describeItems, finishItem, removeUpload } from './apply/restore-into-ex
 import { poll, read } from './client.ts';
 import { findResource, restoredKinds } from './kinds.ts';
 import type { InstanceOrVolume } from './plan/restore-plan.ts';
-import { isCreatedBy, listCreatedOrClaimedObjects, patch, remove, update, type Job } from './restore-job.ts';
+import {
+  isCreatedBy,
+  listCreatedOrClaimedObjects,
+  patch,
+  remove,
+  update,
+  type RestoreJob,
+} from './restore-job.ts';
 
 const deletionMs = 60_000;
 
@@ -23,7 +30,10 @@ const deletionMs = 60_000;
  * Reverts what a restore has overwritten, and deletes what it has created. It needs only the status and the marks on the
  * objects, so another member can do it. If it fails, the Snapshots of the former disks stay.
  */
-export async function undoRestore(job: Job, entries: readonly BackupRestoreStatusRestored[]): Promise<void> {
+export async function undoRestore(
+  job: RestoreJob,
+  entries: readonly BackupRestoreStatusRestored[],
+): Promise<void> {
   const { own } = job;
   await deleteMarked(job, operations);
   try {
@@ -56,7 +66,7 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
 }
 
 /** Whether the namespace has no instances or volumes. A user may have begun to work in a namespace that the restore created. */
-async function isUnused(job: Job): Promise<boolean> {
+async function isUnused(job: RestoreJob): Promise<boolean> {
   return (
     [
       ...(await listCreatedOrClaimedObjects(job, instances)),
@@ -66,7 +76,7 @@ async function isUnused(job: Job): Promise<boolean> {
 }
 
 /** Deletes the objects that the restore created and waits until they are gone, because the next attempt needs their names. */
-async function deleteMarked(job: Job, resource: Resource<KubernetesObject>): Promise<void> {
+async function deleteMarked(job: RestoreJob, resource: Resource<KubernetesObject>): Promise<void> {
   const marked = await listMarked(job, resource);
   for (const object of marked) await remove(job.own, resource, object);
   if (marked.length > 0)
@@ -74,7 +84,7 @@ async function deleteMarked(job: Job, resource: Resource<KubernetesObject>): Pro
 }
 
 async function listMarked<T extends KubernetesObject>(
-  job: Job,
+  job: RestoreJob,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
   return (await listCreatedOrClaimedObjects(job, resource)).filter((one) => isCreatedBy(job, one));
@@ -85,7 +95,7 @@ async function listMarked<T extends KubernetesObject>(
  * results are stored first, because another attempt would mistake a cleared `status.recovery` for a restored disk.
  */
 export async function undoRefill(
-  job: Job,
+  job: RestoreJob,
   before: readonly BackupRestoreStatusItem[],
   message: string,
 ): Promise<void> {

@@ -10,7 +10,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 
 export type Credentials = Pick<ApiEndpoint, 'certPem' | 'keyPem' | 'token'>;
@@ -85,7 +85,7 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
   const host = hostname.replace(/^\[|\]$/g, '');
   let common = requestHeaders(endpoint);
   const authenticate: ApiConnection['authenticate'] = async (signal) => {
-    const next = await orAborted(withCurrentCredentials(endpoint), signal);
+    const next = await raceWithAbort(withCurrentCredentials(endpoint), signal);
     if (next.certPem !== current.certPem) {
       formerAgents = [...formerAgents, agent].filter(isInUse);
       agent = chooseAgent(next, maxSockets);

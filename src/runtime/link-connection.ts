@@ -5,7 +5,7 @@ import { createRequester } from './request.ts';
 
 /**
  * Returns an endpoint for the other cluster of a ClusterLink, authenticated as the link, for `createClusterApi`,
- * `sendContent` or `openRemoteSource`. Requests go through `own`, the caller's own API server, which holds the link's key,
+ * `sendStreamingRequest` or `openRemoteSource`. Requests go through `own`, the caller's own API server, which holds the link's key,
  * tries the remote addresses in turn, and streams bodies, trailers and upgrades. So the caller needs no key, only the
  * permission `clusterlinks/proxy`, which controllers and host agents have.
  *

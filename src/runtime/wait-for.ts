@@ -5,7 +5,7 @@ import { systemClock } from '../base/clock.ts';
 import { watchUntil, type Waiter } from './watch-until.ts';
 
 /** Returns true when done, or else what is being waited for. Throws to give up. */
-export type Check<T> = (object: T) => string | true;
+export type WaitCheck<T> = (object: T) => string | true;
 
 const defaultTimeoutMs = 120_000;
 
@@ -17,7 +17,7 @@ export async function waitFor<T extends KubernetesObject>(
   waiter: Waiter,
   resource: Resource<T>,
   given: T,
-  check: Check<T>,
+  check: WaitCheck<T>,
   waitLimit: number | ((object: T) => number | undefined) = defaultTimeoutMs,
 ): Promise<T | undefined> {
   const { clock = systemClock } = waiter;
@@ -52,7 +52,7 @@ export function waitForCondition<T extends ObjectWithConditions>(
   resource: Resource<T>,
   given: T,
   type: string,
-  judge: Check<Condition>,
+  judge: WaitCheck<Condition>,
 ): Promise<T> {
   return waitUntil(waiter, resource, given, ({ metadata: { generation }, status }) => {
     const found = findCondition(status, type);

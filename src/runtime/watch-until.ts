@@ -15,7 +15,7 @@ export interface Waiter {
  * Returns the result of the wait, or undefined to keep waiting. Throws to give up. It is called after each change, and
  * also every `tickMs` without one, so that it can check its deadline and show progress.
  */
-export type Evaluate<Seen, Result> = (seen: Seen) => Promise<Result | undefined> | Result | undefined;
+export type WatchEvaluator<Seen, Result> = (seen: Seen) => Promise<Result | undefined> | Result | undefined;
 
 interface Source<T extends KubernetesObject> {
   readonly resource: Resource<T>;
@@ -38,7 +38,7 @@ export function watchUntil<T extends KubernetesObject, Result>(
   waiter: Waiter,
   resource: Resource<T>,
   { name, namespace }: ObjectName,
-  evaluate: Evaluate<T | undefined, Result>,
+  evaluate: WatchEvaluator<T | undefined, Result>,
 ): Promise<Result> {
   const inNamespace = namespace === undefined ? {} : { namespace };
   // Not a list request, because the user may be allowed to get only this object.
@@ -55,7 +55,7 @@ export function watchListUntil<T extends KubernetesObject, Result>(
   waiter: Waiter,
   resource: Resource<T>,
   scope: ListOptions,
-  evaluate: Evaluate<readonly T[], Result>,
+  evaluate: WatchEvaluator<readonly T[], Result>,
 ): Promise<Result> {
   const read = (): Promise<ObjectList<T>> => waiter.clusterApi.list(resource, scope, waiter.signal);
   return follow(waiter, { resource, scope, read }, evaluate);
@@ -69,7 +69,7 @@ export function watchListUntil<T extends KubernetesObject, Result>(
 export async function pollUntil<Result>(
   { signal, clock = systemClock }: Partial<Pick<Waiter, 'clock' | 'signal'>>,
   everyMs: number,
-  attempt: Evaluate<void, Result>,
+  attempt: WatchEvaluator<void, Result>,
 ): Promise<Result> {
   for (;;) {
     const result = await attempt();
@@ -82,7 +82,7 @@ export async function pollUntil<Result>(
 async function follow<T extends KubernetesObject, Result>(
   waiter: Waiter,
   source: Source<T>,
-  evaluate: Evaluate<readonly T[], Result>,
+  evaluate: WatchEvaluator<readonly T[], Result>,
 ): Promise<Result> {
   const { clock = systemClock, signal } = waiter;
   let known: readonly T[] | undefined;

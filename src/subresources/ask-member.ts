@@ -1,12 +1,15 @@
 import { apiError, isApiError } from '../api/api-error.ts';
-import type { OtherMembers } from '../apiserver/queries/audit-events.ts';
+import type { OtherMembersClient } from '../apiserver/queries/audit-events.ts';
 import { createRequester } from '../runtime/request.ts';
 import type { ServingDeps } from './forward-request.ts';
 
 const deadlineMs = 5_000;
 
 /** Sends a request to another member with the cluster's identity. The caller must already have authorized the user. */
-export function createMemberRequester({ clock, find }: Omit<ServingDeps, 'memberName'>): OtherMembers['ask'] {
+export function createMemberRequester({
+  clock,
+  find,
+}: Omit<ServingDeps, 'memberName'>): OtherMembersClient['ask'] {
   return async (member, path, signal) => {
     const found = find();
     const address = found?.peers.findByName(member)?.address;

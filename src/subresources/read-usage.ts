@@ -9,7 +9,7 @@ import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
-import { orAborted } from '../base/or-aborted.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
 import type { CommandRunner } from '../hostagent/exec/command.ts';
 import type { InstanceDriver } from '../hostagent/instance/driver.ts';
 import { sampleEveryMs, UsageHistory } from '../hostagent/instance/usage/usage-history.ts';
@@ -82,7 +82,7 @@ export async function recordHistory(
   while (await pause(clock, alignTimer(clock, sampleEveryMs), signal)) {
     try {
       using deadline = createDeadline(clock, sampleEveryMs, 'measuring the instances', signal);
-      const usage = await orAborted(readOwn(), deadline.signal);
+      const usage = await raceWithAbort(readOwn(), deadline.signal);
       if (usage !== undefined) history.add(usage);
     } catch (error) {
       if (!signal.aborted) logger.warn({ error: describeError(error) }, 'no usage sample');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemClock as clock } from '../../src/base/clock.ts';
 import type { RuntimeSpec } from '../../src/hostagent/instance/driver.ts';
 import { planInstance } from '../../src/hostagent/instance/plan.ts';
-import { Monitor } from '../../src/hostagent/instance/qemu/monitor.ts';
+import { QmpMonitor } from '../../src/hostagent/instance/qemu/monitor.ts';
 import { findRawDevice } from '../../src/hostagent/storage/raw/raw-device.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { eventually } from '../support/host/test-host.ts';
@@ -75,7 +75,7 @@ describe('a VM in a thin pool of LVM', () => {
       machine: { hasSecureBoot: false, hasBios: true },
     };
     const home = join(places.machines, name);
-    const monitor = new Monitor({ clock, commands }, home);
+    const monitor = new QmpMonitor({ clock, commands }, home);
     const readStatus = async () => (await monitor.read('query-status', signal))['status'];
     const readConsole = () => /[.!$]*$/.exec(readFileSync(join(home, 'console.log'), 'latin1'))?.[0] ?? '';
     /** One round of the agent, which thaws a VM that it finds paused. */

@@ -1,11 +1,11 @@
 import { load } from 'js-yaml';
 import { readdirSync, readFileSync } from 'node:fs';
 import { decodeLeniently } from '../../src/documents/decode-text.ts';
-import type { Definition } from '../../src/manifests/kinds.ts';
+import type { KindDefinition } from '../../src/manifests/kinds.ts';
 import { parseDirectory } from '../../src/manifests/sync-directory.ts';
 
 const definitions = readdirSync('crds').map(
-  (name) => load(readFileSync(`crds/${name}`, 'utf8')) as Definition,
+  (name) => load(readFileSync(`crds/${name}`, 'utf8')) as KindDefinition,
 );
 
 /** Reads files as a manifests directory does, in a cluster that has Muster's kinds. */

@@ -1,11 +1,11 @@
-import { describeEffect, effectLabels, levelOfEffects, type PlanLevel } from '../../src/api/plan.ts';
+import { describeEffect, effectLabels, severityOfEffects, type PlanSeverity } from '../../src/api/plan.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { listConsequences, type Effects } from '../model/effects.ts';
 import type { StatusTone } from '../../src/api/status-summary.ts';
 import { capitalize, count } from '../model/words.ts';
 import { Badge, SmallTable } from '../widgets/parts.tsx';
 
-const tones: Readonly<Record<PlanLevel, StatusTone>> = {
+const tones: Readonly<Record<PlanSeverity, StatusTone>> = {
   none: 'idle',
   changes: 'busy',
   disruption: 'warn',
@@ -19,7 +19,7 @@ export function PlanEffects({ plan }: { readonly plan: Effects }) {
     const { type = 'Change' } = object.effects[0] ?? {};
     return [
       `${object.kind} ${formatKey(object)}`,
-      <Badge standing={{ tone: tones[levelOfEffects([type])], word: capitalize(effectLabels[type]) }} />,
+      <Badge standing={{ tone: tones[severityOfEffects([type])], word: capitalize(effectLabels[type]) }} />,
       object.effects.map((effect, index) => (
         <p class={index === 0 ? '' : 'muted'}>
           {describeEffect(effect).replace('"muster trash restore"', 'the Trash tab under Backups')}

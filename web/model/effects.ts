@@ -1,7 +1,7 @@
 import { operations } from '../../src/api/generated/resources.ts';
 import {
-  levelOfEffects,
-  planLevels,
+  severityOfEffects,
+  planSeverities,
   type Effect,
   type EffectType,
   type Plan,
@@ -24,7 +24,7 @@ export type Severity = (typeof harms)[number];
 export function findSeverity({ types }: Effects): Severity {
   if (types.has('Erase')) return 'erasure';
   const isDisruptive = (type: EffectType): boolean =>
-    type === 'DoesNotFit' || levelOfEffects([type]) === 'disruption';
+    type === 'DoesNotFit' || severityOfEffects([type]) === 'disruption';
   return [...types].some(isDisruptive) ? 'disruption' : 'none';
 }
 
@@ -68,8 +68,8 @@ export function findRefusal(
 export function listConsequences({ objects }: Effects): readonly PlannedObject[] {
   const rank = (effect: Effect | undefined): number =>
     effect?.type === 'Erase'
-      ? planLevels.length
-      : planLevels.indexOf(levelOfEffects(effect ? [effect.type] : []));
+      ? planSeverities.length
+      : planSeverities.indexOf(severityOfEffects(effect ? [effect.type] : []));
   return objects
     .map((one) => ({
       ...one,

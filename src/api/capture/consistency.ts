@@ -51,7 +51,7 @@ export function describeCapture(capture: SnapshotStatusCapture | undefined): str
 }
 
 /** For a copy of the snapshot that leaves the Snapshots of its volumes behind. */
-export function withoutVolumes(capture: SnapshotStatusCapture | undefined): Capture | undefined {
+export function withoutVolumeSnapshots(capture: SnapshotStatusCapture | undefined): Capture | undefined {
   const left = capture?.volumes?.map(({ name }) => name);
   return capture && combineCaptures([capture, { ...capture, missingVolumes: left }]);
 }

@@ -36,12 +36,12 @@ export function isCapturedVolumeSnapshot({ metadata, spec }: Snapshot): boolean 
 export function explainMissingVolumeSnapshot(snapshot: Snapshot): string | undefined {
   const { name } = snapshot.metadata;
   const [missing] = snapshot.status?.capture?.missingVolumes ?? [];
-  if (!hasVolumes(snapshot)) return `snapshot ${name} was taken without volumes`;
+  if (!includesVolumeSnapshots(snapshot)) return `snapshot ${name} was taken without volumes`;
   return missing === undefined ? undefined : `snapshot ${name} lacks volume ${missing}`;
 }
 
 /** Whether a restore of the snapshot has to bring back volumes too. */
-export function hasVolumes(snapshot: Snapshot | undefined): boolean {
+export function includesVolumeSnapshots(snapshot: Snapshot | undefined): boolean {
   return snapshot?.spec.withVolumes === true || listCapturedVolumes(snapshot).length > 0;
 }
 

@@ -60,7 +60,7 @@ export function parseInstanceSchedule(
  * Returns the nearest due minute after `fromMs`, or at or before it if `direction` is -1. Returns undefined if there is
  * none within a year.
  */
-export function findDueMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
+export function findScheduledTimeMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
   const startMs = Math.floor(fromMs / minuteMs) * minuteMs + (direction === 1 ? minuteMs : 0);
   for (let minutes = 0; minutes < yearMinutes; minutes += 1) {
     const atMs = startMs + direction * minutes * minuteMs;

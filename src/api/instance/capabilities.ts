@@ -11,7 +11,7 @@ export const capabilityNames: readonly string[] = `
   .split(/\s+/);
 
 /** No container gets these capabilities, not even a privileged one. */
-export const withheldCapabilities: readonly string[] = [
+export const alwaysDroppedCapabilities: readonly string[] = [
   'MAC_ADMIN',
   'MAC_OVERRIDE',
   'SYS_MODULE',

@@ -41,7 +41,7 @@ export interface ExpandedInstance extends Readonly<InputFields> {
   readonly devices: ReadonlyMap<string, InstanceDevice>;
 }
 
-export type Expansion =
+export type ProfileExpansion =
   | { readonly kind: 'expanded'; readonly instance: ExpandedInstance }
   /** The profiles that the instance names but that do not exist. */
   | { readonly kind: 'missing'; readonly profiles: readonly string[] };
@@ -53,7 +53,7 @@ export type Expansion =
 export function expandInstance(
   instance: Instance,
   getProfile: (name: string) => Profile | undefined,
-): Expansion {
+): ProfileExpansion {
   const missing = instanceProfiles(instance.spec).filter((name) => getProfile(name) === undefined);
   return missing.length > 0
     ? { kind: 'missing', profiles: missing }

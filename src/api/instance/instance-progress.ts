@@ -13,7 +13,7 @@ import {
   shouldRun,
 } from './should-run.ts';
 
-export interface Waiting {
+export interface WaitingProgress {
   readonly kind: 'waiting';
   /** The instance cannot progress without user action. */
   readonly isStalled: boolean;
@@ -23,7 +23,7 @@ export interface Waiting {
 }
 
 export type Progress =
-  | Waiting
+  | WaitingProgress
   /**
    * `lacks` describes a part of the spec that is not applied, although the requested action is done. With
    * `isTransient`, that is expected to resolve without user action.
@@ -161,7 +161,7 @@ function findCurrent(
 function wait(
   { message, reason = '' }: Partial<Pick<Condition, 'message' | 'reason'>> = {},
   isStalled = false,
-): Waiting {
+): WaitingProgress {
   const isMemberOffline = reason === 'MemberOffline';
   return {
     kind: 'waiting',

@@ -3,7 +3,7 @@ import type { ExpandedInstance } from '../instance/expand-instance.ts';
 import { percentOfMemory, readMemoryPercent } from './allocatable.ts';
 
 /** What an instance reserves on its member, running or not. This equals its limits; no limit reserves nothing. */
-export interface Demand {
+export interface ResourceDemand {
   readonly cpus: number;
   readonly memoryBytes: number;
   /** Set for a limit in percent. `memoryBytes` is then that of one host, or 0 if none is known. */
@@ -15,10 +15,10 @@ export interface Demand {
 // Caps each size, so that sums stay exact whatever a spec contains.
 const maxBytes = 2 ** 48;
 
-export function demandOf(
+export function resourceDemandOf(
   { resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>,
   hostBytes = 0,
-): Demand {
+): ResourceDemand {
   const memoryPercent = readMemoryPercent(resources.memory);
   const { pool = '', size } = [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk ?? {};
   return {

@@ -2,7 +2,7 @@ import type { DisruptionBudget } from '../generated/disruption-budget.ts';
 import type { Instance } from '../generated/instance.ts';
 import { findDisruptionClaim } from '../instance/claim.ts';
 import { isServingUndisrupted, isServing } from '../instance/is-ready.ts';
-import { selects } from '../label-selector.ts';
+import { matchesSelector } from '../label-selector.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
 const briefActions: ReadonlySet<string> = new Set(['Rebuild', 'Restart', 'Restore']);
@@ -38,5 +38,5 @@ export function findDisruptionCost(budget: DisruptionBudget, instance: Instance)
 }
 
 function isCounted({ spec }: DisruptionBudget, instance: Instance): boolean {
-  return shouldRun(instance) && selects(spec.selector, instance.metadata.labels ?? {});
+  return shouldRun(instance) && matchesSelector(spec.selector, instance.metadata.labels ?? {});
 }

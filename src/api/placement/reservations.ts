@@ -1,11 +1,11 @@
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { ExpandedInstance } from '../instance/expand-instance.ts';
-import { demandOf, readBytes, type Demand } from './demand.ts';
+import { resourceDemandOf, readBytes, type ResourceDemand } from './demand.ts';
 
 /** What an instance or a volume reserves, and where. */
 export interface Reservation {
-  readonly demand: Demand;
+  readonly demand: ResourceDemand;
   /** The member in the object's status. */
   readonly member: string | undefined;
   /** The member that the object is moving to. */
@@ -25,7 +25,7 @@ export function reservationOfInstance(
   expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
   hostBytes = 0,
 ): Reservation {
-  const asked = demandOf(expanded, hostBytes);
+  const asked = resourceDemandOf(expanded, hostBytes);
   const { cpus = 0, memoryBytes = 0 } = status?.runsWith ?? {};
   const demand = {
     ...asked,

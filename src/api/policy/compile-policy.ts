@@ -1,7 +1,7 @@
 import { compareText } from '../../base/compare-text.ts';
 import type { NetworkACL } from '../generated/network-acl.ts';
 import type { Network } from '../generated/network.ts';
-import { selects } from '../label-selector.ts';
+import { matchesSelector } from '../label-selector.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { systemNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
@@ -132,7 +132,7 @@ function findGuards(
 }
 
 function selectsLabels({ spec }: NetworkACL, labels: PolicyNic['labels']): boolean {
-  return spec.instanceSelector !== undefined && selects(spec.instanceSelector, labels);
+  return spec.instanceSelector !== undefined && matchesSelector(spec.instanceSelector, labels);
 }
 
 function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSets) {

@@ -5,7 +5,7 @@ import { findCondition } from '../conditions.ts';
 import type { NetworkForwardHealthCheck, NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
 import { entriesMatchInstance } from '../instance/host-access.ts';
-import { selects } from '../label-selector.ts';
+import { matchesSelector } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 
@@ -113,7 +113,7 @@ export function targetsInstance(
 ): boolean {
   return spec.targets.some(
     ({ instance, instanceSelector }) =>
-      instance === name || (instanceSelector !== undefined && selects(instanceSelector, labels)),
+      instance === name || (instanceSelector !== undefined && matchesSelector(instanceSelector, labels)),
   );
 }
 

@@ -3,7 +3,7 @@ import { mergeSubnets, parseRange, subnetsOfSpan } from '../../base/net/address-
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
-import { selects, type Labels, type AclPeer } from '../label-selector.ts';
+import { matchesSelector, type Labels, type AclPeer } from '../label-selector.ts';
 import { AclSizeBudget } from './allowance.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 
@@ -89,13 +89,13 @@ export class PeerSets {
     const isChosen = (name: string): boolean => {
       if (namespaceSelector === undefined) return name === namespace;
       const labels = this.#sources.getNamespaceLabels(name);
-      return selects(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name });
+      return matchesSelector(namespaceSelector, { ...labels, 'kubernetes.io/metadata.name': name });
     };
     return mergeSubnets(
       paid(
         [...this.#nicsIn]
           .flatMap(([name, nics]) => (isChosen(name) ? nics : []))
-          .filter(({ labels }) => selects(instanceSelector, labels))
+          .filter(({ labels }) => matchesSelector(instanceSelector, labels))
           .flatMap(({ addresses, otherAddresses }) => [...addresses, ...otherAddresses]),
       ),
     );

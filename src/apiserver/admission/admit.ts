@@ -14,7 +14,7 @@ import { admitAttachments } from './attachments.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitCapacity } from './capacity.ts';
-import { admitClaim } from './claim.ts';
+import { admitDisruptionClaim } from './claim.ts';
 import { admitCrd } from './definition.ts';
 import { admitDevices } from './devices.ts';
 import { admitNewSnapshot, admitPlacedInstance } from './early-finalizers.ts';
@@ -31,7 +31,7 @@ import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logi
 import { admitReservedMetadata } from './marks.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
-import { admitMessages } from './messages.ts';
+import { sanitizeStatusMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitAcl, admitListedAcls, admitSharedAcl } from './network-acl.ts';
 import { admitNotifier, admitSystemEvent } from './notifier.ts';
@@ -101,7 +101,7 @@ const rules: readonly AdmissionRule[] = [
   admitRename,
   admitStaleRequest,
   admitRepeatedRequest,
-  admitClaim,
+  admitDisruptionClaim,
   admitOperation,
   admitCrd,
   admitRbacWrite,
@@ -120,7 +120,7 @@ const rules: readonly AdmissionRule[] = [
   admitCapturedVolumes,
   admitNotifier,
   admitSystemEvent,
-  admitMessages,
+  sanitizeStatusMessages,
   admitOwnership,
   admitSharing,
   admitReservedMetadata,

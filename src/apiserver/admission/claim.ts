@@ -22,7 +22,10 @@ import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
 
 /** Refuses a request that cannot wait for the instance's claim, and keeps `status.claim` current in the same write. */
-export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user }, { clock, store }) => {
+export const admitDisruptionClaim: AdmissionRule = (
+  { kind, place, object, stored, user },
+  { clock, store },
+) => {
   if (kind.prefix !== instancePrefix || object === undefined || stored === undefined) return undefined;
   const before = stored as unknown as Instance; // validated before admission
   const after = object as unknown as Instance; // validated before admission

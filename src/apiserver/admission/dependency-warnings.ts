@@ -27,7 +27,7 @@ import { nameReferrers, listReferrers } from './referrers.ts';
 import { viewStore } from './store-view.ts';
 
 /** Whether the writer may get an object. A Warning tells nothing of the others. */
-export type MayGet = (target: ReferenceTarget) => boolean;
+export type ReadPermissionCheck = (target: ReferenceTarget) => boolean;
 
 const maxWarnings = 5;
 const consequences = new Map([
@@ -39,7 +39,7 @@ const consequences = new Map([
 export function warnOfDependencies(
   store: StoreReader,
   write: PendingWrite,
-  mayGet: MayGet,
+  mayGet: ReadPermissionCheck,
 ): readonly string[] {
   const { object, stored } = write;
   if (object['apiVersion'] !== 'v1' && !asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return [];
@@ -58,7 +58,7 @@ export function warnOfDependencies(
 function warnOfMissing(
   store: StoreReader,
   { object, stored }: PendingWrite,
-  mayGet: MayGet,
+  mayGet: ReadPermissionCheck,
 ): readonly string[] {
   const exists = (target: ReferenceTarget): boolean =>
     store.get(storageKey(prefixOf(resourceOfKind(target.kind)), target)) !== undefined;
@@ -79,7 +79,11 @@ function warnOfMissing(
  * Not a refusal: `kubectl delete -f`, pruning and the undoing of a restore delete an object and its users in any order, and
  * would stop halfway.
  */
-function warnOfDeletion(store: StoreReader, { object }: PendingWrite, mayGet: MayGet): readonly string[] {
+function warnOfDeletion(
+  store: StoreReader,
+  { object }: PendingWrite,
+  mayGet: ReadPermissionCheck,
+): readonly string[] {
   const target = { ...metadataOf(object), kind: asText(object['kind']) };
   const { kind, name, namespace } = target;
   const all = listReferrers(store, target);

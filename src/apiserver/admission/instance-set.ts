@@ -12,7 +12,7 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
-import { checkInPlace, checkStrategy } from './update-strategy.ts';
+import { checkInPlaceUpdate, checkStrategy } from './update-strategy.ts';
 
 type Spec = InstanceSet['spec'];
 
@@ -41,7 +41,7 @@ export const admitInstanceSet: AdmissionRule = (request, deps) => {
   checkMayRollOut(request, deps, set);
   refuse(checkTemplate(request, deps, set));
   refuse(checkClaims(request, deps, set));
-  if (rolloutSettings(set).isInPlace) refuse(checkInPlace(set, viewStore(deps.store)));
+  if (rolloutSettings(set).isInPlace) refuse(checkInPlaceUpdate(set, viewStore(deps.store)));
   return undefined;
 };
 

@@ -17,7 +17,10 @@ const messageFields = new Set(['failure', 'message', 'problems', 'refusal', 'sum
  * Sanitizes messages in a namespace, which may quote host errors, guests and tenants. Host paths are removed because tenants read
  * the messages, and control characters because administrators' terminals display them.
  */
-export const admitMessages: AdmissionRule = ({ kind, place, object, subresource }, { hideHostPaths }) => {
+export const sanitizeStatusMessages: AdmissionRule = (
+  { kind, place, object, subresource },
+  { hideHostPaths },
+) => {
   if (object === undefined || place.namespace === undefined) return undefined;
   const { group, plural, schema } = kind.served;
   const about = `${plural} ${place.namespace}/${place.name}`;

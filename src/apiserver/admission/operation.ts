@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../api/api-error.ts';
-import { hasVolumes } from '../../api/capture/with-volumes.ts';
+import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { images, operations, snapshots } from '../../api/generated/resources.ts';
@@ -93,7 +93,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
 
 function withDefaults({ metadata, spec }: Operation, view: StoreView): OperationSpec {
   if (spec.action !== 'Restore' || spec.request !== undefined) return spec;
-  return hasVolumes(view.get(snapshots, { ...metadata, name: spec.snapshot ?? '' }))
+  return includesVolumeSnapshots(view.get(snapshots, { ...metadata, name: spec.snapshot ?? '' }))
     ? { withVolumes: true, ...spec }
     : spec;
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { explainSpecRestoreRefusal, hasVolumes } from '../../api/capture/with-volumes.ts';
+import { explainSpecRestoreRefusal, includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { lacksFeature } from '../../api/cluster/features.ts';
@@ -216,7 +216,7 @@ export const admitSpecRestore: AdmissionRule = ({ kind, object, place, stored },
   const name = valueAt(object, [...path, 'snapshot']);
   if (typeof name !== 'string' || isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))
     return undefined;
-  if (!hasVolumes(viewStore(store).get(snapshots, { ...place, name }))) return undefined;
+  if (!includesVolumeSnapshots(viewStore(store).get(snapshots, { ...place, name }))) return undefined;
   throw invalidObject(kind.served, place.name, [
     fieldCause.forbidden('spec.restore', explainSpecRestoreRefusal(name)),
   ]);

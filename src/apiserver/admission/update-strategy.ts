@@ -78,7 +78,7 @@ function isZero(value: number | string): boolean {
 }
 
 /** Compares with the replicas rather than the stored template: they may have an older one, or no disk yet. */
-export function checkInPlace(set: InstanceSet, { get, list }: StoreView): readonly StatusCause[] {
+export function checkInPlaceUpdate(set: InstanceSet, { get, list }: StoreView): readonly StatusCause[] {
   const { namespace = '', uid = '' } = set.metadata;
   const hash = hashTemplate(set);
   const getProfile = (name: string): Profile | undefined => get(profiles, { namespace, name });

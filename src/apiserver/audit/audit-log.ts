@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { anonymousUser } from '../authn/user.ts';
-import type { HttpResponse } from '../http/answer.ts';
+import type { HttpResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { type AuditedResponse, buildAuditEvent, buildCascadeDeleteEvent } from './audit-event.ts';
 import { type AuditLevel, type AuditPolicy, auditLevelOf } from './audit-policy.ts';

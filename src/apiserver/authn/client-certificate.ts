@@ -4,14 +4,14 @@ import { readPeerCertificate, type PeerCertificateSource } from '../../base/net/
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import type { Identities } from './identities.ts';
+import type { IdentityCache } from './identities.ts';
 import { type User, anonymousUser, authenticatedGroup, unauthorized } from './user.ts';
 
 export interface CertificateAuthenticatorDeps {
   /** Returns the PEM of the trusted CAs. The array's identity changes only when they do. */
   readonly authorities: () => readonly string[];
   readonly clock: Clock;
-  readonly identities: Identities;
+  readonly identities: IdentityCache;
   /** Whether the key still belongs to that member. A removed member's certificate stays valid for years. */
   readonly isMemberKey?: (memberName: string, publicKeySha256: string) => boolean;
 }

@@ -6,13 +6,13 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
 import { type User, authenticatedGroup } from './user.ts';
 
-export interface Identities {
+export interface IdentityCache {
   /** Returns the user if an Identity with that name and uid exists. */
   find(name: string, uid: string): User | undefined;
 }
 
 /** An Identity's certificates are valid while the object exists, and grant its current groups. */
-export function createIdentities(store: StoreReader): Identities {
+export function createIdentityCache(store: StoreReader): IdentityCache {
   return {
     find(name, uid) {
       const identity = viewStore(store).get(identities, { name });

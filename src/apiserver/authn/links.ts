@@ -20,7 +20,7 @@ export interface KnownLink {
 }
 
 /** The links in this member's store, excluding those that are being deleted. */
-export interface Links {
+export interface ClusterLinkCache {
   find(name: string): KnownLink | undefined;
   /** Returns the link that accepts connections for this TLS server name. */
   answering(serverName: string): KnownLink | undefined;
@@ -32,9 +32,9 @@ const linkPrefix = storagePrefix(musterGroup, 'clusterlinks');
 const recordKeyOf = (name: string): string =>
   storageKey(storagePrefix('', 'secrets'), linkRecordSecretName(name));
 
-export function createLinks(store: StoreReader): Links {
+export function createClusterLinkCache(store: StoreReader): ClusterLinkCache {
   const read = new Map<string, { readonly revisions: string; readonly known: KnownLink | undefined }>();
-  const find: Links['find'] = (name) => {
+  const find: ClusterLinkCache['find'] = (name) => {
     const link = store.get(linkPrefix + name);
     const record = store.get(recordKeyOf(name));
     if (link === undefined || record === undefined) return void read.delete(name);
@@ -89,7 +89,7 @@ export function serverNameOf(connection: PeerCertificateSource | undefined): str
  * A client that sends a link's server name must hold the key pinned for that link, or it is rejected. The certificate's
  * other contents are ignored, so it cannot claim any other identity.
  */
-export function withLinkAuthentication(links: Links, others: Authenticator): Authenticator {
+export function withLinkAuthentication(links: ClusterLinkCache, others: Authenticator): Authenticator {
   const keys = new WeakMap<PeerCertificateSource, string | undefined>();
   return (connection) => {
     const serverName = serverNameOf(connection);

@@ -11,7 +11,7 @@ type Form = Readonly<Record<string, string>>;
 type Settings = Readonly<Pick<ClusterOidc, 'caBundle' | 'issuerURL'>>;
 
 /** An identity provider, as its discovery document describes it. */
-export interface Provider {
+export interface OidcProvider {
   readonly keys: JWTVerifyGetKey;
   readonly authorizationUrl: string | undefined;
   /** Absent if the provider does not list its scopes. */
@@ -32,7 +32,7 @@ const maxBytes = 1024 * 1024;
 export async function discoverProvider(
   settings: Settings,
   cacheDeps: Omit<KeyCacheDeps, 'fetchKeys'> = { clock: systemClock, onStale: () => undefined },
-): Promise<Provider> {
+): Promise<OidcProvider> {
   let configuration = await fetchConfiguration(settings);
   const fetchKeys = async (): Promise<JSONWebKeySet> => {
     const url = asText(configuration['jwks_uri']);

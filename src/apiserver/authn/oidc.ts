@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { TokenIssuer } from './bearer-token.ts';
-import { discoverProvider, type Provider } from './oidc-provider.ts';
+import { discoverProvider, type OidcProvider } from './oidc-provider.ts';
 import { type User, authenticatedGroup, unauthorized } from './user.ts';
 
 /** The identity provider's settings, from `Cluster.spec.oidc`. */
@@ -18,7 +18,7 @@ export interface OidcDeps {
 }
 
 export interface OidcIssuer extends TokenIssuer {
-  discover(settings: OidcSettings): Promise<Provider>;
+  discover(settings: OidcSettings): Promise<OidcProvider>;
 }
 
 // Only asymmetric algorithms, because a secret shared with the provider would not prove who signed.
@@ -33,9 +33,9 @@ const reserved = 'system:';
  * names an unknown key. While the provider is down, the known keys keep working.
  */
 export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIssuer {
-  const held: { for?: string; provider?: Promise<Provider> } = {};
+  const held: { for?: string; provider?: Promise<OidcProvider> } = {};
 
-  const discover = (current: OidcSettings): Promise<Provider> => {
+  const discover = (current: OidcSettings): Promise<OidcProvider> => {
     const identity = JSON.stringify([current.issuerURL, current.caBundle]);
     if (held.for !== identity || held.provider === undefined) {
       held.for = identity;

@@ -9,12 +9,12 @@ import { followEntries } from '../registry/follow-prefix.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { Authenticator } from './client-certificate.ts';
-import type { Identities } from './identities.ts';
+import type { IdentityCache } from './identities.ts';
 
 interface TrustedDeps {
   readonly store: StoreReader;
   readonly clock: Clock;
-  readonly identities: Identities;
+  readonly identities: IdentityCache;
 }
 
 interface Holder {

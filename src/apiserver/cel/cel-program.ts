@@ -2,7 +2,7 @@ import type { CelBudget } from './cel-budget.ts';
 import { CelCompileError } from './cel-error.ts';
 import { type CelType, type Variables, formatType } from './cel-type.ts';
 import type { CelValue } from './cel-value.ts';
-import { Checker } from './check-expression.ts';
+import { TypeChecker } from './check-expression.ts';
 import { estimateCost } from './estimate-cost.ts';
 import { evaluate } from './evaluate.ts';
 import { functionTable } from './function-table.ts';
@@ -30,7 +30,7 @@ export function compileCel(
   variables: Variables,
   { wanted, allowsMixedLiterals = false }: CelOptions = {},
 ): CelProgram {
-  const checker = new Checker({ source, variables, functions: functionTable, allowsMixedLiterals });
+  const checker = new TypeChecker({ source, variables, functions: functionTable, allowsMixedLiterals });
   const root = checker.check(parseExpression(source));
   const type = checker.resolve(root.type);
   if (wanted !== undefined && formatType(type) !== formatType(wanted) && formatType(type) !== 'dyn') {

@@ -28,7 +28,7 @@ export interface CheckInput {
 type Kind<K extends Expression['kind']> = Extract<Expression, { kind: K }>;
 
 /** Infers the type of every node, and rejects expressions that can never be evaluated. */
-export class Checker implements MacroChecker {
+export class TypeChecker implements MacroChecker {
   /** The variables that the expression mentions. */
   readonly mentioned = new Set<string>();
   readonly #input: CheckInput;

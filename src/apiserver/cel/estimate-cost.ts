@@ -3,7 +3,7 @@ import { sizeOf } from './cel-value.ts';
 import { iterationCost } from './evaluate-fold.ts';
 import type { Fold, TypedNode } from './typed-node.ts';
 
-export interface Estimate {
+export interface CostEstimate {
   readonly cost: number;
   /** The maximum size of the value, and of the items of a list or map. */
   readonly size: number;
@@ -16,15 +16,15 @@ const aggregateCost = { list: 10, map: 30 };
 
 type Kind<K extends TypedNode['kind']> = Extract<TypedNode, { kind: K }>;
 /** The estimates for variables. Within macros they are more precise than the types alone. */
-type Known = ReadonlyMap<string, Estimate>;
+type Known = ReadonlyMap<string, CostEstimate>;
 
 /** Returns the worst-case cost of one evaluation, in the steps that the evaluator counts. */
-export function estimateCost(node: TypedNode, variables: Variables): Estimate {
+export function estimateCost(node: TypedNode, variables: Variables): CostEstimate {
   const known = new Map([...variables].map(([name, type]) => [name, ofType(type, 0)] as const));
   return estimate(node, known);
 }
 
-function ofType(type: CelType, cost: number): Estimate {
+function ofType(type: CelType, cost: number): CostEstimate {
   return { cost, type, size: maxSizeOf(type) };
 }
 
@@ -47,7 +47,7 @@ function maxSizeOf(type: CelType): number {
   }
 }
 
-function estimate(node: TypedNode, known: Known): Estimate {
+function estimate(node: TypedNode, known: Known): CostEstimate {
   switch (node.kind) {
     case 'constant':
       return { cost: 0, size: sizeOf(node.value), type: node.type };
@@ -92,7 +92,7 @@ function estimate(node: TypedNode, known: Known): Estimate {
   }
 }
 
-function memberType({ type }: Estimate, { field, mode, type: own }: Kind<'select'>): CelType {
+function memberType({ type }: CostEstimate, { field, mode, type: own }: Kind<'select'>): CelType {
   if (mode === 'test' || type.kind === 'optional') return own;
   if (type.kind === 'object') return type.fields.get(field) ?? own;
   return itemTypeOf(type) ?? own;
@@ -107,7 +107,7 @@ function contentOf(type: CelType): CelType {
   return type.kind === 'optional' ? type.of : type;
 }
 
-function estimateCall(node: Kind<'call'>, known: Known): Estimate {
+function estimateCall(node: Kind<'call'>, known: Known): CostEstimate {
   const args = node.args.map((arg) => estimate(arg, known));
   const sizes = args.map(({ size }) => size);
   const cost = Math.max(...node.overloads.map((overload) => overload.cost(sizes)));
@@ -121,11 +121,11 @@ function estimateCall(node: Kind<'call'>, known: Known): Estimate {
 }
 
 /** For a list result such as `a + b`, uses the first argument's type, whose declared sizes give a better estimate. */
-function keepElements(type: CelType, [first]: readonly Estimate[]): CelType {
+function keepElements(type: CelType, [first]: readonly CostEstimate[]): CelType {
   return type.kind === 'list' && first?.type.kind === 'list' ? first.type : type;
 }
 
-function estimateFold(node: Fold, known: Known): Estimate {
+function estimateFold(node: Fold, known: Known): CostEstimate {
   const range = estimate(node.range, known);
   const inside = new Map(known);
   const item = itemTypeOf(range.type);
@@ -147,10 +147,10 @@ function estimateFold(node: Fold, known: Known): Estimate {
   };
 }
 
-function estimateOf(type: CelType | undefined, otherwise: Estimate): Estimate {
+function estimateOf(type: CelType | undefined, otherwise: CostEstimate): CostEstimate {
   return type === undefined ? otherwise : ofType(type, 0);
 }
 
-function sumCost(parts: readonly Estimate[]): number {
+function sumCost(parts: readonly CostEstimate[]): number {
   return parts.reduce((sum, { cost }) => sum + cost, 0);
 }

@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { untilWritten } from '../../base/until-written.ts';
+import { awaitWriteCallback } from '../../base/await-write-callback.ts';
 import { chooseProtocol, upgradeToWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 const base64Protocol = 'base64.binary.k8s.io';
@@ -42,5 +42,5 @@ export async function openWebSocketResponse(
 }
 
 async function sendAll(socket: WebSocket, messages: readonly (Buffer | string)[]): Promise<void> {
-  for (const message of messages) await untilWritten((done) => socket.send(message, done));
+  for (const message of messages) await awaitWriteCallback((done) => socket.send(message, done));
 }

@@ -1,7 +1,7 @@
 import type { WebSocket } from 'ws';
 import { channels } from '../../api/formats/channels.ts';
 import type { Clock } from '../../base/clock.ts';
-import { untilWritten } from '../../base/until-written.ts';
+import { awaitWriteCallback } from '../../base/await-write-callback.ts';
 import { startKeepalive } from './keepalive.ts';
 import { isTrue } from '../http/request-info.ts';
 import { resizeProcessTerminal, streamProcessOutput, type AttachedProcess } from './attached-process.ts';
@@ -113,5 +113,5 @@ function feed(socket: WebSocket, program: AttachedProcess, { query, clock }: Cha
 
 function send(socket: WebSocket, channel: number, content: Buffer): Promise<void> {
   const message = Buffer.concat([Uint8Array.of(channel), content]);
-  return untilWritten((done) => socket.send(message, { binary: true }, done));
+  return awaitWriteCallback((done) => socket.send(message, { binary: true }, done));
 }

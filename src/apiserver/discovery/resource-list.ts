@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type SubresourceDocument, subresourcesOf } from '../subresources/stored-subresources.ts';
-import { isReview } from '../reviews/answer-review.ts';
+import { isReview } from '../reviews/serve-access-review.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import type { StreamedSubresource } from '../subresources/streamed-subresource.ts';
 

@@ -1,5 +1,5 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import type { HttpResponse } from './answer.ts';
+import type { HttpResponse } from './response.ts';
 import { type Exchange, headerOf } from './exchange.ts';
 
 /** A document that clients cache. Its bytes change only with the kinds. */

@@ -2,7 +2,7 @@ import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 
-export interface Connections {
+export interface ConnectionTracker {
   /** Closes the connections that are no longer authorized, with their watches. */
   cut(isRevoked: (socket: TLSSocket) => boolean): void;
   /** Ends each connection gracefully, so that pending data arrives, and then destroys it. */
@@ -11,7 +11,7 @@ export interface Connections {
 
 const goodbyeMs = 500;
 
-export function trackConnections(server: Http2SecureServer): Connections {
+export function trackConnections(server: Http2SecureServer): ConnectionTracker {
   const sockets = new Set<TLSSocket>();
   const sessions = new Set<ServerHttp2Session>();
   server.on('secureConnection', (socket: TLSSocket) => {

@@ -13,7 +13,7 @@ import {
 import { recordUpdate } from './record-update.ts';
 
 /** How a write is recorded in managedFields. */
-export type Tracking = ApplyTracking | UpdateTracking;
+export type FieldTrackingMode = ApplyTracking | UpdateTracking;
 
 export interface UpdateTracking {
   readonly kind: 'update';
@@ -43,7 +43,7 @@ export interface TrackedWrite {
 }
 
 /** Returns the object with updated managedFields, or the same object if they are unchanged. */
-export function trackWrite(tracking: Tracking, write: TrackedWrite): JsonObject {
+export function trackWrite(tracking: FieldTrackingMode, write: TrackedWrite): JsonObject {
   const stored = write.stored === undefined ? undefined : managedFieldsOf(write.stored);
   const managers =
     tracking.kind === 'apply' ? markApplied(tracking, write) : ownersAfterUpdate(tracking, write, stored);

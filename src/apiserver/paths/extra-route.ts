@@ -1,4 +1,4 @@
-import type { HttpResponse } from '../http/answer.ts';
+import type { HttpResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 
 /** Routes that the embedding program adds to the API server, such as those for joining. */

@@ -1,7 +1,7 @@
 import { succeedsWithin } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { type HttpResponse, textResponse, unknownPathResponse } from '../http/answer.ts';
+import { type HttpResponse, textResponse, unknownPathResponse } from '../http/response.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { PathHandler } from './path-handler.ts';
 

@@ -9,7 +9,7 @@ import { impersonate } from '../authn/impersonation.ts';
 import { type User, anonymousUser } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { FlowControl } from '../flow/flow-control.ts';
-import { type HttpResponse, jsonResponse } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/response.ts';
 import { statusOfError } from '../http/error-status.ts';
 import { type Exchange, abortResponse, connectionOf } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
@@ -17,7 +17,7 @@ import { asUpgrade } from '../http/upgrade.ts';
 import type { InitialSync } from '../registry/fresh-state.ts';
 import { endWhenForbidden } from '../verbs/watch/end-when-forbidden.ts';
 import { originOf } from '../web/cross-site.ts';
-import { type IdentifyDeps, identifyWithoutCookie } from '../web/identify.ts';
+import { type AuthenticateDeps, authenticateWithoutCookie } from '../web/authenticate-sender.ts';
 
 /** LXD's API on the HTTPS port. It authorizes nothing itself: it sends ordinary requests as the user. */
 export interface LxdHandler {
@@ -39,7 +39,7 @@ export interface CredentialChecks {
   readonly dependOnCredential: (check: CredentialCheck) => void;
 }
 
-interface LxdDeps extends IdentifyDeps {
+interface LxdDeps extends AuthenticateDeps {
   readonly authorizer: Authorizer;
   readonly flow: FlowControl;
   readonly firstSight: InitialSync;
@@ -107,7 +107,9 @@ async function authenticate(
   deps: LxdDeps,
   connection?: PeerCertificateSource,
 ): Promise<User | undefined> {
-  const sender = await identifyWithoutCookie(exchange, deps, connection).catch(ignoreReasons('Unauthorized'));
+  const sender = await authenticateWithoutCookie(exchange, deps, connection).catch(
+    ignoreReasons('Unauthorized'),
+  );
   if (sender === undefined || sender.user === anonymousUser) return undefined;
   exchange.log.sender = sender.user;
   const user = impersonate(sender.user, exchange.request, deps.authorizer);

@@ -1,4 +1,4 @@
-import { type HttpResponse, jsonResponse } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ApiMetrics } from '../metrics/api-metrics.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';

@@ -4,7 +4,7 @@ import { namespaces } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
 import { parseEntry, matchesAuditFilter, type AuditFilter } from '../audit/audit-entry.ts';
@@ -16,7 +16,7 @@ import type { KindRegistry } from '../registry/kind-registry.ts';
 import { checkVerb, findResource, type Query, type QueryRequest } from './query.ts';
 
 /** The other members, queried with the cluster's own identity. */
-export interface OtherMembers {
+export interface OtherMembersClient {
   listNames(): readonly string[];
   /** A GET with a deadline. */
   ask(member: string, path: string, signal: AbortSignal): Promise<object>;
@@ -25,7 +25,7 @@ export interface OtherMembers {
 interface AuditQueryDeps {
   readonly log: LineFileOptions | undefined;
   readonly memberName: string;
-  readonly others: OtherMembers | undefined;
+  readonly others: OtherMembersClient | undefined;
   readonly authorizer: Authorizer;
   readonly registry: KindRegistry;
   readonly store: StoreReader;
@@ -55,7 +55,7 @@ export function createAuditQuery(deps: AuditQueryDeps): Query {
       using _worker = await queue.take(findRateLimitKey(question.user.name), signal);
       return await readPage(log, memberName, filter, cursor);
     };
-    return orAborted(read(), signal);
+    return raceWithAbort(read(), signal);
   };
 }
 

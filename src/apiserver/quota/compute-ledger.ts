@@ -1,7 +1,7 @@
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandWithExistingProfiles, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
-import { demandOf } from '../../api/placement/demand.ts';
+import { resourceDemandOf } from '../../api/placement/demand.ts';
 
 const instanceResources = [
   'addresses',
@@ -97,7 +97,7 @@ function put<T>(map: Map<string, T>, name: string, value: T | undefined): Map<st
 /** A missing profile contributes nothing. Creating it later is checked as a change of its own. */
 function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClaim>): ComputeUse {
   const expanded = expandClaim(claim, (name) => profiles.get(name));
-  const { cpus, memoryBytes, memoryPercent, diskBytes } = demandOf(expanded);
+  const { cpus, memoryBytes, memoryPercent, diskBytes } = resourceDemandOf(expanded);
   return {
     addresses: [...expanded.devices.values()].filter(({ type }) => type === 'nic').length,
     cpu: Math.max(cpus, claim.runsWith?.cpus ?? 0),

@@ -11,7 +11,7 @@ import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { compileKindSchema } from '../schema/kind-schema.ts';
 import type { KindName, ServedKind } from '../schema/served-kind.ts';
-import { createTabulator } from '../table/table.ts';
+import { createTableBuilder } from '../table/table.ts';
 import { compareVersions } from './compare-versions.ts';
 import { asDefinition, isEstablished, kindsOfDefinition, storedApiVersion } from './definition-kinds.ts';
 import { followPrefix } from './follow-prefix.ts';
@@ -117,7 +117,7 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
       storedApiVersion,
       ...(form === undefined ? {} : { form }),
     }),
-    tabulator: createTabulator(served),
+    tabulator: createTableBuilder(served),
   };
 }
 

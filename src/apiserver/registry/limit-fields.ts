@@ -12,7 +12,7 @@ const maxFields = 50_000;
 const maxPathChars = 32_000_000;
 
 /** Rejects an object that is within the size limit but has too many fields and items. */
-export function limitFields({ served }: ResourceKind, { metadata, ...content }: JsonObject): void {
+export function enforceFieldCountLimit({ served }: ResourceKind, { metadata, ...content }: JsonObject): void {
   // managedFields mirrors the other fields, so it is counted separately.
   const { managedFields, ...rest } = metadata as JsonObject; // the metadata's shape has been checked
   const refuse = (problem: string): Error =>

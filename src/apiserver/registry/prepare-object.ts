@@ -9,7 +9,7 @@ import type { PruneResult } from '../schema/kind-schema.ts';
 import { warnAboutFinalizers } from '../schema/object-meta.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { limitFields } from './limit-fields.ts';
+import { enforceFieldCountLimit } from './limit-fields.ts';
 import { metadataOf, withMetadata, withoutEmptyLists } from './metadata-of.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import type { NamespacedName } from './storage-key.ts';
@@ -135,7 +135,7 @@ export function validateObject(
   warnings: Set<string>,
 ): void {
   // Check again, because a series of patches may have made the object large.
-  limitFields(kind, object);
+  enforceFieldCountLimit(kind, object);
   const causes: readonly StatusCause[] = kind.schema.validate(object, stored);
   if (causes.length > 0) throw invalidObject(kind.served, metadataOf(object).name, causes);
   for (const text of warnAboutFinalizers(object['metadata'] as JsonObject)) warnings.add(text);
@@ -163,7 +163,7 @@ export function checkEnvelope(kind: ResourceKind, object: JsonObject): JsonObjec
     throw invalidObject(served, name, [cause]);
   }
   const checked = { ...complete, metadata };
-  limitFields(kind, checked);
+  enforceFieldCountLimit(kind, checked);
   return checked;
 }
 

@@ -1,6 +1,6 @@
 import type { KindSchema } from '../schema/kind-schema.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
-import type { Tabulator } from '../table/table.ts';
+import type { TableBuilder } from '../table/table.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
 /** One kind in one version, ready to be served: its description, its schema and its place in the store. */
@@ -12,7 +12,7 @@ export interface ResourceKind {
   /** The version in which objects are stored. */
   readonly storedApiVersion: string;
   readonly codec: ObjectCodec;
-  readonly tabulator: Tabulator;
+  readonly tabulator: TableBuilder;
   /** Its CRD is being deleted. */
   readonly isTerminating?: boolean;
 }

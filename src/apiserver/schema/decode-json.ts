@@ -2,7 +2,7 @@ import { DecodeError, maxDepth, ValueCount } from './decode-error.ts';
 import { childPath, indexPath, recordFieldPath, shortenPath } from './field-path.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
-export interface Decoded {
+export interface DecodedJson {
   readonly value: unknown;
   /** Field paths of the first keys that appear more than once in their object; the last value counts. */
   readonly duplicateFields: readonly string[];
@@ -13,7 +13,7 @@ export interface Decoded {
  * exact (as bigint; `encodeJson` writes them back), nesting and the number of values are bounded, and `__proto__` is refused, since no field
  * is called that and code that copies keys would change a prototype with it.
  */
-export function decodeJson(bytes: Uint8Array | string, count = new ValueCount()): Decoded {
+export function decodeJson(bytes: Uint8Array | string, count = new ValueCount()): DecodedJson {
   const text = typeof bytes === 'string' ? bytes : decodeUtf8(bytes);
   const reader = new JsonReader(text, count);
   const value = reader.readDocument();

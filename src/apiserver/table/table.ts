@@ -18,7 +18,7 @@ export interface TableRequest {
 }
 
 /** Converts objects of one kind to rows. Cached with the kind, because compiling its columns is slow. */
-export interface Tabulator {
+export interface TableBuilder {
   /** `metadata` is that of the list or, for a single object, its resourceVersion. */
   table(objects: readonly JsonObject[], metadata: JsonObject, request: TableRequest): JsonObject;
   /** One event of a watch; only the first carries the columns. */
@@ -28,7 +28,7 @@ export interface Tabulator {
   cells(object: JsonObject, now: number): readonly unknown[];
 }
 
-export function createTabulator(kind: ServedKind): Tabulator {
+export function createTableBuilder(kind: ServedKind): TableBuilder {
   const columns = columnsOf(kind);
   const columnDefinitions = columns.map(({ definition }) => definition);
   const cells = (object: JsonObject, now: number): readonly unknown[] =>

@@ -9,7 +9,7 @@ import { headerOf, sendHead } from '../http/exchange.ts';
 import type { ResourceVerb } from '../http/request-info.ts';
 import { notFound, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { type ReviewDeps, answerReview, isReview } from '../reviews/answer-review.ts';
+import { type ReviewDeps, serveAccessReview, isReview } from '../reviews/serve-access-review.ts';
 import type { View } from '../schema/served-kind.ts';
 import { type CertificateDeps, issueCertificate } from '../subresources/certificate.ts';
 import { evictInstance } from '../subresources/eviction.ts';
@@ -80,7 +80,7 @@ export async function dispatch(deps: DispatchDeps, context: ResourceContext): Pr
   if (kind.served.view !== undefined) return dispatchView(deps, context, kind.served.view);
   if (isReview(kind)) {
     if (verb !== 'create') throw notSupported(context);
-    return answerReview(deps, context);
+    return serveAccessReview(deps, context);
   }
   if (subresource === undefined) {
     // A POST to an object's path is not allowed. The name belongs in the body.

@@ -1,7 +1,7 @@
 import { dump } from 'js-yaml';
 import type { Clock } from '../../base/clock.ts';
 import type { Representation } from '../http/accept.ts';
-import { type HttpResponse, jsonResponse } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/response.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { dropManagedFields } from '../registry/object-codec.ts';

@@ -5,7 +5,7 @@ import { controllersGroup, membersGroup } from '../../api/names.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { TokenAuthenticator } from '../authn/bearer-token.ts';
 import { keyFingerprint } from '../authn/client-certificate.ts';
-import type { Identities } from '../authn/identities.ts';
+import type { IdentityCache } from '../authn/identities.ts';
 import { type OidcSettings, userOf } from '../authn/oidc.ts';
 import type { User } from '../authn/user.ts';
 
@@ -27,7 +27,7 @@ export interface VerifiedCredential {
 
 export interface CredentialDeps {
   readonly authorities: () => readonly string[];
-  readonly identities: Identities;
+  readonly identities: IdentityCache;
   readonly authenticateToken: TokenAuthenticator;
   readonly oidcSettings: () => OidcSettings | undefined;
 }

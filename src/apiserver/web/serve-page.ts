@@ -4,7 +4,7 @@ import { extname, join } from 'node:path';
 import { webPaths } from '../../api/access/web-session.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 import { parseAccept } from '../http/accept.ts';
-import { type HttpResponse, textResponse, unknownPathResponse } from '../http/answer.ts';
+import { type HttpResponse, textResponse, unknownPathResponse } from '../http/response.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 
 const assetsPath = '/ui/assets/';

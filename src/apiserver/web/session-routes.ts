@@ -17,11 +17,16 @@ import {
   credentialFromCertificate,
   credentialFromToken,
 } from './credentials.ts';
-import { waitForCacheSync, identify, type IdentifyDeps, type AuthenticatedSender } from './identify.ts';
+import {
+  waitForCacheSync,
+  authenticateSender,
+  type AuthenticateDeps,
+  type AuthenticatedSender,
+} from './authenticate-sender.ts';
 import { deleteSession, findSession, listSessions } from './session-store.ts';
 import { sessionNameOfSecret } from './sessions.ts';
 
-export interface SessionRouteDeps extends CredentialDeps, IdentifyDeps {
+export interface SessionRouteDeps extends CredentialDeps, AuthenticateDeps {
   readonly store: WritableStore;
   readonly memberName: string;
   readonly version: string;
@@ -31,7 +36,7 @@ const maxSecretLength = 16_384;
 
 export async function showSession(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
   const [sender, hasQuorum] = await Promise.all([
-    identify(exchange, deps).catch(ignoreReasons('Unauthorized')),
+    authenticateSender(exchange, deps).catch(ignoreReasons('Unauthorized')),
     waitForCacheSync(deps, exchange.signal),
   ]);
   return describe(sender, hasQuorum, deps);
@@ -53,7 +58,7 @@ async function refuseTakeover(
   deps: SessionRouteDeps,
 ): Promise<void> {
   const { user: present = anonymousUser } =
-    (await identify(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
+    (await authenticateSender(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
   if (present === anonymousUser || present.name === user.name) return;
   throw apiError(
     'Conflict',
@@ -81,7 +86,7 @@ export async function beginSession(
 
 /** Always deletes the cookie, which is all that can be done without quorum. */
 export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
-  const sender = await identify(exchange, deps).catch(ignoreReasons('Unauthorized'));
+  const sender = await authenticateSender(exchange, deps).catch(ignoreReasons('Unauthorized'));
   if (sender !== undefined) note(exchange, sender);
   setCookie(exchange, sessionCookie, '');
   const hasQuorum = await waitForCacheSync(deps, exchange.signal);
@@ -142,7 +147,7 @@ async function endOwn({ request, signal }: Exchange, { store }: SessionRouteDeps
 }
 
 async function requireSender(exchange: Exchange, deps: SessionRouteDeps): Promise<AuthenticatedSender> {
-  const sender = await identify(exchange, deps);
+  const sender = await authenticateSender(exchange, deps);
   if (sender.user === anonymousUser) throw unauthorized();
   note(exchange, sender);
   return sender;

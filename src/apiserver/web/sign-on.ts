@@ -8,7 +8,7 @@ import type { Logger } from '../../base/logger.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readClientSecret } from '../authn/oidc-settings.ts';
 import type { OidcIssuer, OidcSettings } from '../authn/oidc.ts';
-import type { HttpResponse } from '../http/answer.ts';
+import type { HttpResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { setCookie, signOnCookie } from './cookies.ts';
 import { originOf } from './cross-site.ts';

@@ -1,6 +1,6 @@
 import { isPagePath, webPaths } from '../../api/access/web-session.ts';
 import { apiError } from '../../api/api-error.ts';
-import { type HttpResponse, jsonResponse } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { ExtraRoute } from '../paths/extra-route.ts';
 import { servePage } from './serve-page.ts';

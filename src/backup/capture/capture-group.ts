@@ -11,13 +11,13 @@ import { formatKey, keyOf } from '../../api/resource.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { withoutTenantText } from '../../api/tenant-text.ts';
-import { atMostEvery } from '../../base/at-most-every.ts';
+import { throttle } from '../../base/throttle.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { watchListUntil } from '../../runtime/watch-until.ts';
 import type { ItemToBackUp } from '../list-items-to-back-up.ts';
-import { requireMemberEndpoint, type ContentDeps } from '../open-content.ts';
+import { requireMemberEndpoint, type DiskStreamDeps } from '../open-content.ts';
 import { getSubject } from '../subject-access.ts';
-import type { Group } from './group-subjects.ts';
+import type { ConsistencyGroup } from './group-subjects.ts';
 
 type Results = Map<string, Error | Snapshot>;
 
@@ -40,8 +40,8 @@ const replaced = 'it was replaced by another object with the same name';
  * Rejects only if the signal aborts. The caller deletes the Snapshots by their label, also after a failure.
  */
 export async function captureGroup(
-  deps: ContentDeps,
-  group: Group,
+  deps: DiskStreamDeps,
+  group: ConsistencyGroup,
   schedule: string,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Error | Snapshot>> {
@@ -67,7 +67,7 @@ export async function captureGroup(
   return results;
 }
 
-async function findMember(deps: ContentDeps, subject: ItemToBackUp, signal: AbortSignal): Promise<string> {
+async function findMember(deps: DiskStreamDeps, subject: ItemToBackUp, signal: AbortSignal): Promise<string> {
   const source = await getSubject(deps.clusterApi, subject, signal);
   if (source === undefined) throw new Error('it was deleted during the backup');
   if (source.metadata.uid !== subject.uid) throw new Error(replaced);
@@ -78,8 +78,8 @@ async function findMember(deps: ContentDeps, subject: ItemToBackUp, signal: Abor
 
 /** A subject that blocks the group fails, and the others start again without it. */
 async function captureTogether(
-  deps: ContentDeps,
-  subjects: Group,
+  deps: DiskStreamDeps,
+  subjects: ConsistencyGroup,
   capture: Capture,
   signal: AbortSignal,
 ): Promise<void> {
@@ -116,8 +116,8 @@ interface Blocker {
 }
 
 async function createSnapshots(
-  { clusterApi }: ContentDeps,
-  subjects: Group,
+  { clusterApi }: DiskStreamDeps,
+  subjects: ConsistencyGroup,
   parts: readonly Snapshot[],
   signal: AbortSignal,
 ): Promise<Blocker | undefined> {
@@ -132,7 +132,7 @@ async function createSnapshots(
 }
 
 async function waitForSnapshots(
-  deps: ContentDeps,
+  deps: DiskStreamDeps,
   names: ReadonlyMap<ItemToBackUp, string>,
   { schedule, results }: Capture,
   signal: AbortSignal,
@@ -140,7 +140,7 @@ async function waitForSnapshots(
   const { clusterApi, clock } = deps;
   const startMs = clock.monotonicMs();
   const open = new Map(names);
-  const requireOnline = atMostEvery(clock, memberCheckMs, async (members: ReadonlySet<string>) => {
+  const requireOnline = throttle(clock, memberCheckMs, async (members: ReadonlySet<string>) => {
     for (const member of members) await requireMemberEndpoint(deps, member, signal);
   });
   const scope = { labelSelector: `${backupLabel}=${schedule}` };

@@ -6,7 +6,7 @@ import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { ItemToBackUp } from '../list-items-to-back-up.ts';
 
 /** Instances and volumes of one namespace and one member, which are captured at one moment. */
-export type Group = readonly ItemToBackUp[];
+export type ConsistencyGroup = readonly ItemToBackUp[];
 
 interface Objects {
   readonly instances: readonly Instance[];
@@ -25,7 +25,10 @@ const maxInstances = 8;
  * writable volumes on its member, and through them with their other writers. If such a group has too many instances, the
  * volumes that they share are snapshotted separately.
  */
-export function groupSubjects(wanted: readonly ItemToBackUp[], objects: Objects): readonly Group[] {
+export function groupSubjects(
+  wanted: readonly ItemToBackUp[],
+  objects: Objects,
+): readonly ConsistencyGroup[] {
   const subjects = wanted.filter(({ kind }) => kind !== 'Image');
   const uids = new Set(subjects.map(({ uid }) => uid));
   const attachments = listAttachments(objects).filter((pair) => pair.every((uid) => uids.has(uid)));
@@ -40,7 +43,7 @@ export function groupSubjects(wanted: readonly ItemToBackUp[], objects: Objects)
 }
 
 /** Takes one group from each namespace in turn, so that no namespace's disks wait for all those of another. */
-export function interleaveByNamespace(groups: readonly Group[]): readonly Group[] {
+export function interleaveByNamespace(groups: readonly ConsistencyGroup[]): readonly ConsistencyGroup[] {
   return [...Map.groupBy(groups, ([first]) => first?.namespace).values()]
     .flatMap((own) => own.map((group, round) => ({ group, round })))
     .toSorted((a, b) => a.round - b.round)
@@ -66,7 +69,10 @@ function listAttachments({ instances, volumes, profiles }: Objects): readonly At
 }
 
 /** Returns the connected components, in the order of the subjects. */
-function connect(subjects: Group, attachments: readonly Attachment[]): readonly Group[] {
+function connect(
+  subjects: ConsistencyGroup,
+  attachments: readonly Attachment[],
+): readonly ConsistencyGroup[] {
   const parents = new Map<string, string>();
   const findRoot = (uid: string): string => {
     let root = uid;

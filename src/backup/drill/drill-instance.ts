@@ -13,9 +13,9 @@ import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { createDrillNamespace, type NamespaceDeps, longestRemovalMs } from './drill-namespaces.ts';
-import type { Candidate, InstanceResult } from './plan-drill.ts';
+import type { DrillCandidate, InstanceResult } from './plan-drill.ts';
 
-interface Trial extends Candidate {
+interface Trial extends DrillCandidate {
   readonly schedule: BackupSchedule;
   readonly backup: string;
   /** The instances that have to serve before it starts, in order. */
@@ -120,7 +120,7 @@ async function removeRestore(deps: NamespaceDeps, name: string, signal: AbortSig
 /** Returns what was checked. Throws if the instance is not ready in time. */
 async function check(
   deps: DrillDeps,
-  { home, ...restored }: Candidate & { readonly home: string },
+  { home, ...restored }: DrillCandidate & { readonly home: string },
   timeoutSeconds: number,
   signal: AbortSignal,
 ): Promise<string> {

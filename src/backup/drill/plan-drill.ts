@@ -1,5 +1,5 @@
 import { restorableCondition } from '../../api/cluster/drill.ts';
-import { findDueMs, parseSchedule } from '../../api/formats/schedule.ts';
+import { findScheduledTimeMs, parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { BackupSchedule, BackupScheduleStatus } from '../../api/generated/backup-schedule.ts';
 import { reportCondition } from '../../api/report-condition.ts';
@@ -12,7 +12,7 @@ export type RunningDrill = NonNullable<DrillStatus['running']>;
 type LastDrill = NonNullable<DrillStatus['lastRun']>;
 export type InstanceResult = NonNullable<LastDrill['instances']>[number];
 
-export interface Candidate {
+export interface DrillCandidate {
   readonly namespace: string;
   readonly name: string;
 }
@@ -84,15 +84,15 @@ export function reportDrill(
  * the cursor for the following drill.
  */
 export function chooseInstancesToDrill(
-  candidates: readonly Candidate[],
+  candidates: readonly DrillCandidate[],
   { spec, status }: BackupSchedule,
-): { readonly sample: readonly Candidate[]; readonly cursor: string | undefined } {
+): { readonly sample: readonly DrillCandidate[]; readonly cursor: string | undefined } {
   const { cursor = '', lastRun } = status?.drill ?? {};
   const sorted = candidates.toSorted((a, b) => compareText(formatKey(a), formatKey(b)));
   // Instances that failed are tested again. Otherwise the success of other instances would clear the alert.
   const failed = new Set(lastRun?.instances?.filter(({ passed }) => !passed).map(formatKey));
   const retested = sorted.filter((one) => failed.has(formatKey(one))).slice(0, maxRetested);
-  const isLater = (one: Candidate): boolean => compareText(formatKey(one), cursor) > 0;
+  const isLater = (one: DrillCandidate): boolean => compareText(formatKey(one), cursor) > 0;
   const rotated = [...sorted.filter(isLater), ...sorted.filter((one) => !isLater(one))]
     .filter((one) => !retested.includes(one))
     .slice(0, spec.drill?.sample ?? 1);
@@ -124,6 +124,6 @@ function findNextRun({ metadata, spec }: BackupSchedule, nowMs: number): string 
   const { schedule = '' } = spec.drill ?? {};
   if (schedule === '' || spec.suspend === true) return undefined;
   // Drills have their own seed. With the seed of the backups, "@daily" would start a drill and a backup in the same minute.
-  const dueMs = findDueMs(parseSchedule(schedule, `${metadata.uid ?? ''} drill`), nowMs, 1);
+  const dueMs = findScheduledTimeMs(parseSchedule(schedule, `${metadata.uid ?? ''} drill`), nowMs, 1);
   return dueMs === undefined ? undefined : formatTimestamp(dueMs);
 }

@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { createByteReader, readSome, type ByteReader } from '../../base/tar/byte-reader.ts';
 import type { Entry } from '../../base/tar/entry.ts';
 import { tarBlockBytes } from '../../base/tar/header.ts';
@@ -39,7 +39,7 @@ export function openDisk(
     const stored = createByteReader({
       async next() {
         // A file server that is gone ignores the signal.
-        const next = await orAborted(chunks.next(), signal);
+        const next = await raceWithAbort(chunks.next(), signal);
         if (next.done === true) return next;
         const { buffer, byteOffset, length } = next.value;
         onProgress((readBytes += length));

@@ -8,7 +8,7 @@ const transientFile = /^[^/]+\/(muster-)?locks\//;
  * Returns the versions that the retained backups need, with the known ends of their locks. Muster never overwrites a file of a
  * finished backup, and removes single files only from the current repository. Any other change is not its own, and is ignored.
  */
-export function chooseVersions(
+export function chooseVersionsToLock(
   found: readonly FileVersion[],
   previous: readonly LockedFile[],
   currentRepository: string | undefined,

@@ -9,15 +9,15 @@ import type { BackupStore, FileVersion, VersionRef, VersionedStore } from '../ba
 import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';
 import { isRepositoryName } from '../restic/repository.ts';
 import { listExpired, type Retention } from '../retention.ts';
-import { chooseVersions } from './choose-versions.ts';
+import { chooseVersionsToLock } from './choose-versions.ts';
 import {
   type LockedFile,
   type VersionList,
-  findLists,
+  findVersionLists,
   versionListDirectory,
   readListedBackups,
   readListedFiles,
-  writeList,
+  writeVersionList,
   findTampering,
 } from './version-list.ts';
 
@@ -61,12 +61,16 @@ export async function lockBackups(order: LockRequest, signal: AbortSignal): Prom
     found.push(await versions.list(directory, signal));
   }
   const known = lastList && (await readListedFiles(versions, lastList, signal));
-  const files = await extendLocks(order, chooseVersions(found.flat(), known ?? [], label.repository), signal);
+  const files = await extendLocks(
+    order,
+    chooseVersionsToLock(found.flat(), known ?? [], label.repository),
+    signal,
+  );
   if (!files.some((file) => file.path === `${label.id}/backup.json`))
     throw new Error('the backup was deleted before it was locked');
 
-  const path = await writeList(backupStore, label.id, { backups, files }, signal);
-  const lists = await findLists(versions, signal);
+  const path = await writeVersionList(backupStore, label.id, { backups, files }, signal);
+  const lists = await findVersionLists(versions, signal);
   const list = lists.findLast((one) => one.path === path);
   if (list === undefined || !(await isReadBack(versions, list, { backups, files }, signal)))
     throw new Error(`${path} was not read back as it was written, or exceeds 512 MiB`);

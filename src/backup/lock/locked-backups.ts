@@ -10,8 +10,8 @@ import type { BackupStore, VersionedStore } from '../backup-store.ts';
 import { findStartMs, listBackups } from '../catalog.ts';
 import { isTransient, statusOf } from '../s3-retry.ts';
 import {
-  type StoredList,
-  findLists,
+  type StoredVersionList,
+  findVersionLists,
   versionListDirectory,
   readListedBackups,
   readListedFiles,
@@ -60,7 +60,7 @@ export async function listBackupsIncludingLocked(
       warn(`warning: cannot read ${what}: ${describeError(error)}`);
       return [];
     };
-  const read = async (list: StoredList) =>
+  const read = async (list: StoredVersionList) =>
     [list, await readListedBackups(versions, list, signal).catch(skip(list.path))] as const;
   const contents = new Map(await mapConcurrently(lists, parallelRequests, read));
   const locked = new Map<string, ListedBackup>();
@@ -91,7 +91,7 @@ export async function findLockedBackup(
 
 async function openFirstWith(
   versions: VersionedStore,
-  lists: readonly StoredList[],
+  lists: readonly StoredVersionList[],
   id: string,
   signal: AbortSignal,
 ): Promise<LockedBackup | undefined> {
@@ -111,7 +111,7 @@ export async function findExpiredBackup(
   id: string,
   signal: AbortSignal,
 ): Promise<LockedBackup | undefined> {
-  const lists = (await (versions && findLists(versions, signal).catch(() => undefined))) ?? [];
+  const lists = (await (versions && findVersionLists(versions, signal).catch(() => undefined))) ?? [];
   return versions && openFirstWith(versions, lists.toReversed(), id, signal);
 }
 
@@ -126,10 +126,10 @@ async function findLockedLists(
   backupStore: BackupStore,
   signal: AbortSignal,
   warn?: Warn,
-): Promise<readonly StoredList[]> {
+): Promise<readonly StoredVersionList[]> {
   if (backupStore.versions === undefined) return [];
   try {
-    return (await findLists(backupStore.versions, signal)).filter(
+    return (await findVersionLists(backupStore.versions, signal)).filter(
       ({ untilMs }) => untilMs > systemClock.now(),
     );
   } catch (error) {
@@ -142,7 +142,7 @@ async function findLockedLists(
   }
 }
 
-function describeLocked(label: BackupHeader, { untilMs, writtenMs }: StoredList): ListedBackup {
+function describeLocked(label: BackupHeader, { untilMs, writtenMs }: StoredVersionList): ListedBackup {
   return { ...label, lockedAt: formatTimestamp(writtenMs), lockedUntil: formatTimestamp(untilMs) };
 }
 

@@ -19,7 +19,7 @@ export interface VersionList {
 }
 
 /** A version list in the bucket, with the earliest end of its files' locks. */
-export type StoredList = FileVersion & LockedFile;
+export type StoredVersionList = FileVersion & LockedFile;
 
 export const versionListDirectory = 'locked';
 const listFormat = 'muster-version-list/1';
@@ -29,10 +29,10 @@ const maxListBytes = 512 * mebibyte;
 const maxHeaderBytes = 16 * mebibyte;
 
 /** Returns every version of every list, oldest first. */
-export async function findLists(
+export async function findVersionLists(
   versions: VersionedStore,
   signal: AbortSignal,
-): Promise<readonly StoredList[]> {
+): Promise<readonly StoredVersionList[]> {
   return (
     (await versions.list(versionListDirectory, signal))
       .map((one) => ({ ...one, untilMs: 1_000 * Number(namePattern.exec(one.path)?.[1]) }))
@@ -46,14 +46,14 @@ export async function findLists(
 }
 
 /** Muster deletes a list only after it has expired. */
-export function findTampering(locked: readonly StoredList[]): string | undefined {
+export function findTampering(locked: readonly StoredVersionList[]): string | undefined {
   return locked.every(({ isCurrent }) => isCurrent)
     ? undefined
     : 'someone has deleted or overwritten locked objects in this bucket';
 }
 
 /** Returns its path. The name has the date, so that an expired list need not be read. */
-export async function writeList(
+export async function writeVersionList(
   backupStore: BackupStore,
   id: string,
   { backups, files }: VersionList,

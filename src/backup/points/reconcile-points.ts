@@ -8,7 +8,7 @@ import type { RestorePoint } from '../../api/generated/restore-point.ts';
 import { clusterName } from '../../api/names.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
@@ -53,7 +53,7 @@ export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Pro
     clock,
     random,
     logger,
-    handle: (name, until) => orAborted(reconcile(deps, published, name, until), until),
+    handle: (name, until) => raceWithAbort(reconcile(deps, published, name, until), until),
   });
   informer.start(signal);
   const matters = createChangePredicate((one: BackupSchedule) => [describeVersion(one), one.status?.lastRun]);

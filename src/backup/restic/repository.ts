@@ -5,7 +5,7 @@ import type { BackupStore, Chunks } from '../backup-store.ts';
 import type { BackupKey } from '../encryption.ts';
 import type { ResticLaunchOptions } from './launch-restic.ts';
 import { RepositoryFiles } from './repository-files.ts';
-import { MissingFileError, RestSession, type Access } from './rest-session.ts';
+import { MissingFileError, RestSession, type RepositoryAccess } from './rest-session.ts';
 import { ResticError, runRestic, type ResticCommand } from './run-restic.ts';
 
 export interface RepositoryLocation {
@@ -161,12 +161,12 @@ export class Repository {
     await this.#run('prune', ['prune', '--quiet', ...limit], work);
   }
 
-  #run(access: Access, args: readonly string[], work: ResticOperationOptions): Promise<string> {
+  #run(access: RepositoryAccess, args: readonly string[], work: ResticOperationOptions): Promise<string> {
     return text(this.#start(access, args, work).output);
   }
 
   #start(
-    access: Access,
+    access: RepositoryAccess,
     words: readonly string[],
     { signal, onProgress = () => undefined }: ResticOperationOptions,
     source: Pick<ResticCommand, 'input' | 'mounter'> = {},

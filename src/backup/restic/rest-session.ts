@@ -4,7 +4,7 @@ import { PackCache } from './pack-cache.ts';
 import type { FileType, RepositoryFile, RepositoryFiles } from './repository-files.ts';
 
 /** What a command may do to the repository. `append` can remove only its own locks. */
-export type Access = 'append' | 'create' | 'prune' | 'read';
+export type RepositoryAccess = 'append' | 'create' | 'prune' | 'read';
 
 /** The repository lacks a file that its index names. */
 export class MissingFileError extends Error {
@@ -26,10 +26,10 @@ export class RestSession {
   readonly #listedLocks = new Map<string, readonly Uint8Array[]>();
   readonly #files: RepositoryFiles;
   readonly #packs: PackCache;
-  readonly #access: Access;
+  readonly #access: RepositoryAccess;
   readonly #onProgress: () => void;
 
-  constructor(files: RepositoryFiles, access: Access, onProgress: () => void) {
+  constructor(files: RepositoryFiles, access: RepositoryAccess, onProgress: () => void) {
     this.#files = files;
     this.#packs = new PackCache(files);
     this.#access = access;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Chunks } from '../backup-store.ts';
@@ -59,7 +59,7 @@ export async function* runRestic(
     // Locks that cannot be removed in time are removed when the next backup starts.
     const deadline = AbortSignal.timeout(unlockMs);
     for (const name of session.locks)
-      await orAborted(files.remove({ type: 'locks', name }, deadline), deadline).catch(() => undefined);
+      await raceWithAbort(files.remove({ type: 'locks', name }, deadline), deadline).catch(() => undefined);
   });
   stack.defer(() => void child.stdout.destroy());
   for (const one of [parent, failed.signal]) one.addEventListener('abort', kill);

@@ -11,7 +11,7 @@ import {
   tarBlockBytes,
 } from './header.ts';
 import { readCount, readExtensions } from './pax.ts';
-import { readLayout, type Extent } from './read-extents.ts';
+import { readSparseFileLayout, type Extent } from './read-extents.ts';
 
 const maxHeaderBytes = 1024 * 1024;
 const longestPath = 4_096;
@@ -33,7 +33,7 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     const size = records.get('size');
     const declared = size === undefined ? readSize(header) : readCount(size);
     const storedBytes = said.type === 'file' ? declared : 0;
-    const { sizeBytes, extents } = await readLayout(reader, header, records, storedBytes);
+    const { sizeBytes, extents } = await readSparseFileLayout(reader, header, records, storedBytes);
     if (!(sizeBytes >= 0 && sizeBytes <= maxFileBytes))
       throw new Error(`${printableEntryName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);

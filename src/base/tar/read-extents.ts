@@ -8,7 +8,7 @@ export interface Extent {
   readonly lengthBytes: number;
 }
 
-export interface Layout {
+export interface SparseFileLayout {
   readonly sizeBytes: number;
   readonly extents: readonly Extent[];
 }
@@ -16,12 +16,12 @@ export interface Layout {
 const maxExtents = 4_000_000;
 
 /** Returns where the stored bytes of a file belong. Consumes the sparse map from the archive, if there is one. */
-export async function readLayout(
+export async function readSparseFileLayout(
   reader: ByteReader,
   header: Buffer,
   records: ReadonlyMap<string, string>,
   storedBytes: number,
-): Promise<Layout> {
+): Promise<SparseFileLayout> {
   if (readType(header) === 'S')
     return check(readNumber(header, 483, 12), await readGnuMap(reader, header), storedBytes);
   if (records.get('GNU.sparse.major') === '1') {
@@ -33,7 +33,7 @@ export async function readLayout(
   return { sizeBytes: storedBytes, extents: [{ at: 0, lengthBytes: storedBytes }] };
 }
 
-function check(sizeBytes: number, extents: readonly Extent[], storedBytes: number): Layout {
+function check(sizeBytes: number, extents: readonly Extent[], storedBytes: number): SparseFileLayout {
   let end = 0;
   let sum = 0;
   for (const { at, lengthBytes } of extents) {

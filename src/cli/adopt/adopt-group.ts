@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { importDiskByExport, importSnapshotsByExport } from './import-by-export.ts';
-import { listDisks, describeDisk, describeGroup, type Group } from './choose-groups.ts';
+import { listDisks, describeDisk, describeGroup, type AdoptionGroup } from './choose-groups.ts';
 import { copySourceDisk, copySourceSnapshots } from './copy-source-disk.ts';
 import { revertAdoption } from './revert-adoption.ts';
 import { readSavedSourceConfig } from './kept-config.ts';
@@ -22,7 +22,7 @@ import type { Adoption } from './open-adoption.ts';
 import type { Disk, PlannedInstance } from './plan.ts';
 import { snapshotAdoptedDisk, listMissingSnapshots } from './snapshots.ts';
 
-export interface TakeFlags extends PlacementFlags {
+export interface TakeOverFlags extends PlacementFlags {
   readonly force?: boolean;
   /** Whether snapshots are adopted too. False with `--no-snapshots`. */
   readonly snapshots?: boolean;
@@ -31,7 +31,11 @@ export interface TakeFlags extends PlacementFlags {
 }
 
 /** Each step checks both sides to see whether it is already done, so the next run finishes a killed one. */
-export async function adoptGroup(adoption: Adoption, group: Group, flags: TakeFlags): Promise<void> {
+export async function adoptGroup(
+  adoption: Adoption,
+  group: AdoptionGroup,
+  flags: TakeOverFlags,
+): Promise<void> {
   const rest = await findUnadoptedDisks(adoption, group);
   const late = rest.instances.find(
     ({ original, volumes }) =>
@@ -70,7 +74,7 @@ export async function adoptGroup(adoption: Adoption, group: Group, flags: TakeFl
  * Returns the disks that are not adopted yet; adopted ones are never filled again. A killed run can leave a group partly
  * adopted.
  */
-export async function findUnadoptedDisks(adoption: Adoption, group: Group): Promise<Group> {
+export async function findUnadoptedDisks(adoption: Adoption, group: AdoptionGroup): Promise<AdoptionGroup> {
   const keep = async <T extends Disk>(disks: readonly T[]): Promise<readonly T[]> => {
     const found = await Promise.all(disks.map((disk) => findAdoptedObject(adoption, disk)));
     return disks.filter((_, index) => !isTakenOverStage(stageOf(found[index])));
@@ -79,7 +83,7 @@ export async function findUnadoptedDisks(adoption: Adoption, group: Group): Prom
 }
 
 /** Does all the work that is possible while the original runs. */
-async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Promise<void> {
+async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeOverFlags): Promise<void> {
   const found = await findAdoptedObject(adoption, disk);
   const made =
     found ??
@@ -113,7 +117,7 @@ async function bringSnapshots(adoption: Adoption, disk: Disk): Promise<void> {
   await (areReadable ? copySourceSnapshots : importSnapshotsByExport)(adoption, disk, missing);
 }
 
-async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: TakeFlags) {
+async function stopAndCopy(adoption: Adoption, group: AdoptionGroup, { force = false }: TakeOverFlags) {
   const ran = new Set<PlannedInstance>();
   for (const instance of group.instances)
     if (await stopAndDisableSource(adoption, instance, force)) ran.add(instance);
@@ -129,7 +133,11 @@ async function stopAndCopy(adoption: Adoption, group: Group, { force = false }: 
   return { isShared: shared.every(Boolean), ran };
 }
 
-async function release(adoption: Adoption, group: Group, ran: ReadonlySet<PlannedInstance>): Promise<void> {
+async function release(
+  adoption: Adoption,
+  group: AdoptionGroup,
+  ran: ReadonlySet<PlannedInstance>,
+): Promise<void> {
   for (const volume of group.volumes) await setStage(adoption, volume, 'taken', { hold: null });
   const started = [];
   for (const instance of group.instances) {
@@ -140,7 +148,7 @@ async function release(adoption: Adoption, group: Group, ran: ReadonlySet<Planne
 }
 
 /** Returns the originals' last start times, so that a start in between can be detected. Throws if one is running. */
-async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
+async function describeRest(adoption: Adoption, { instances }: AdoptionGroup): Promise<string> {
   const originals = await Promise.all(instances.map((instance) => readSourceObject(adoption, instance)));
   const awake = originals.find(
     (original) => !isStopped(original) || readSavedSourceConfig(original) === undefined,

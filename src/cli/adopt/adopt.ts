@@ -2,7 +2,7 @@ import { members } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { adoptImage } from './adopt-images.ts';
-import { chooseGroups, listDisks, describeGroup, type Group } from './choose-groups.ts';
+import { chooseGroups, listDisks, describeGroup, type AdoptionGroup } from './choose-groups.ts';
 import { findAddress } from './find-daemon.ts';
 import { findObstacle } from './find-obstacle.ts';
 import { formatPlan, listUnadoptedSettings } from './format-plan.ts';
@@ -10,7 +10,7 @@ import { revertAdoption } from './revert-adoption.ts';
 import { returnBridge, handOverBridge } from './hand-over-bridge.ts';
 import { readSavedSourceConfig } from './kept-config.ts';
 import { LxdApi } from './lxd-api.ts';
-import { isTakenOverStage, stageOf, type Stage } from './marks.ts';
+import { isTakenOverStage, stageOf, type AdoptionStage } from './marks.ts';
 import { createNameMapper, parseMapFlags } from './names.ts';
 import { findAdoptedObject, requireNameFree, setStage, requireNoAdoptedCopy } from './new-side.ts';
 import { storeServerId } from './old-side.ts';
@@ -25,7 +25,7 @@ import {
   createMissingSharedObjects,
 } from './create-missing-shared-objects.ts';
 import { readInventory } from './read-inventory.ts';
-import { findUnadoptedDisks, adoptGroup, type TakeFlags } from './adopt-group.ts';
+import { findUnadoptedDisks, adoptGroup, type TakeOverFlags } from './adopt-group.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { HostGrant } from '../../api/instance/host-access.ts';
@@ -54,7 +54,7 @@ export async function showPlan(flags: AdoptFlags): Promise<void> {
 export function runAdoption(
   connection: ClusterConnection,
   names: readonly string[],
-  flags: ChoiceFlags & LossFlags & Omit<TakeFlags, 'member'> & { readonly target?: string },
+  flags: ChoiceFlags & LossFlags & Omit<TakeOverFlags, 'member'> & { readonly target?: string },
 ): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
     const { plan } = adoption;
@@ -177,7 +177,7 @@ function choose(
   { here, inventory, plan }: Adoption,
   names: readonly string[],
   { all = false }: ChoiceFlags,
-): readonly Group[] {
+): readonly AdoptionGroup[] {
   if (all === names.length > 0) throw new UsageError('name instances, or pass --all');
   return chooseGroups(plan, names, here && inventory.server);
 }
@@ -201,11 +201,14 @@ async function chooseMember(
 async function readStages(
   adoption: Adoption,
   disks: readonly Disk[],
-): Promise<readonly (Stage | undefined)[]> {
+): Promise<readonly (AdoptionStage | undefined)[]> {
   return Promise.all(disks.map(async (disk) => stageOf(await findAdoptedObject(adoption, disk))));
 }
 
-async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promise<readonly Group[]> {
+async function keepUntaken(
+  adoption: Adoption,
+  groups: readonly AdoptionGroup[],
+): Promise<readonly AdoptionGroup[]> {
   const untaken = [];
   for (const group of groups) {
     if (listDisks(await findUnadoptedDisks(adoption, group)).length === 0)
@@ -223,19 +226,19 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
  * Whether the user has deleted an adopted instance. Adoption creates it before it blocks the original from starting, so a
  * blocked original without an adopted instance proves the deletion.
  */
-async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
+async function wasDeleted(adoption: Adoption, { instances }: AdoptionGroup): Promise<boolean> {
   const parked = instances.filter(({ original }) => readSavedSourceConfig(original) !== undefined);
   for (const instance of parked) await requireNoAdoptedCopy(adoption, instance);
   return (await readStages(adoption, parked)).includes(undefined);
 }
 
-async function requireTakeable(adoption: Adoption, group: Group): Promise<void> {
+async function requireTakeable(adoption: Adoption, group: AdoptionGroup): Promise<void> {
   const obstacle = findObstacle(adoption, group);
   if (obstacle !== undefined) throw new UsageError(sanitizeLine(obstacle));
   for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
 }
 
-function planGrants({ instances }: Group): readonly HostGrant[] {
+function planGrants({ instances }: AdoptionGroup): readonly HostGrant[] {
   return instances.flatMap((one) => planHostAccess(one) ?? []);
 }
 
@@ -259,7 +262,7 @@ function requireAccepted(planned: Iterable<PlannedAdoptionObject>, { acceptLosse
     throw new UsageError('nothing was changed; pass --accept-losses to continue without these');
 }
 
-function requireOldBridges({ inventory }: Adoption, { instances }: Group): void {
+function requireOldBridges({ inventory }: Adoption, { instances }: AdoptionGroup): void {
   const nics = instances.flatMap(({ original }) => Object.values(original.expanded_devices ?? {}));
   const taken = inventory.projects
     .flatMap(({ networks }) => networks)

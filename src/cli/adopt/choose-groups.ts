@@ -1,9 +1,9 @@
 import { UsageError } from '../../base/usage-error.ts';
 import type { Disk, Plan, PlannedInstance, PlannedVolume } from './plan.ts';
-import { defaultProject, type OldServer } from './read-inventory.ts';
+import { defaultProject, type SourceServer } from './read-inventory.ts';
 
 /** Instances and volumes that are adopted together, because a volume cannot be written on both sides. */
-export interface Group {
+export interface AdoptionGroup {
   readonly instances: readonly PlannedInstance[];
   readonly volumes: readonly PlannedVolume[];
 }
@@ -13,13 +13,13 @@ export function describeDisk({ project, original }: Disk): string {
   return project === defaultProject ? original.name : `${project}/${original.name}`;
 }
 
-export function describeGroup({ instances, volumes }: Group): string {
+export function describeGroup({ instances, volumes }: AdoptionGroup): string {
   return instances.length > 0
     ? instances.map(describeDisk).join(', ')
     : `volume ${volumes.map(describeDisk).join(', ')}`;
 }
 
-export function listDisks({ instances, volumes }: Group): readonly Disk[] {
+export function listDisks({ instances, volumes }: AdoptionGroup): readonly Disk[] {
   return [...volumes, ...instances];
 }
 
@@ -27,8 +27,8 @@ export function listDisks({ instances, volumes }: Group): readonly Disk[] {
 export function chooseGroups(
   plan: Plan,
   names: readonly string[],
-  host: OldServer | undefined,
-): readonly Group[] {
+  host: SourceServer | undefined,
+): readonly AdoptionGroup[] {
   const isHere = ({ original: { location = '' } }: Disk): boolean =>
     host?.isClustered !== true || ['', 'none', host.name].includes(location);
   const groups = formGroups(plan);
@@ -51,7 +51,7 @@ export function chooseGroups(
   return chosen.map((group) => requireHere(group, isHere));
 }
 
-function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
+function requireHere(group: AdoptionGroup, isHere: (disk: Disk) => boolean): AdoptionGroup {
   const elsewhere = listDisks(group).find((disk) => !isHere(disk));
   if (elsewhere === undefined) return group;
   throw new UsageError(
@@ -59,12 +59,12 @@ function requireHere(group: Group, isHere: (disk: Disk) => boolean): Group {
   );
 }
 
-function formGroups({ instances, volumes }: Plan): readonly Group[] {
+function formGroups({ instances, volumes }: Plan): readonly AdoptionGroup[] {
   const usersOf = new Map(volumes.map((volume) => [volume, [] as PlannedInstance[]]));
   for (const instance of instances)
     for (const volume of instance.volumes) usersOf.get(volume)?.push(instance);
   const left = new Set(instances);
-  const groups: Group[] = [];
+  const groups: AdoptionGroup[] = [];
   for (const first of left) {
     const together = new Set([first]);
     const used = new Set<PlannedVolume>();

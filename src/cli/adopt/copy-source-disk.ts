@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import type { DiskFillProgress, DiskFillQuery } from '../../api/instance/adoption.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { LxdObjectBase } from '../../lxd/lxd-objects.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { chooseCopyMethod, findSourceDiskPath, readIdmapBase } from './find-source-disk-path.ts';
@@ -63,7 +63,7 @@ async function fill(
     folder: `${directory}/${findSourceDiskPath(disk, snapshot)}`,
   });
   const path = `${resourcePath(resourceOf(disk), disk.object.metadata)}/fill?${query.toString()}`;
-  const response = await sendContent(endpoint, { method: 'PUT', path }, signal);
+  const response = await sendStreamingRequest(endpoint, { method: 'PUT', path }, signal);
   using line = openProgressLine();
   try {
     for await (const text of createInterface({ input: response, signal })) {

@@ -6,7 +6,7 @@ import { clusterName, defaultClusterGroup, defaultNamespace } from '../../api/na
 import { changeCluster } from '../cluster/shared/change-cluster.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { sourceLabel } from './marks.ts';
-import { formatOldName } from './names.ts';
+import { formatSourceName } from './names.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { PlannedAdoptionObject, PlannedInstance } from './plan.ts';
 
@@ -25,13 +25,13 @@ export async function createMissingSharedObjects(
     const stored = await clusterApi.get(resource, object.metadata, signal);
     if (stored === undefined) {
       await clusterApi.create(resource, object, signal).catch((cause: unknown) => {
-        throw new Error(`creating ${what} from ${formatOldName(one.old)}`, { cause });
+        throw new Error(`creating ${what} from ${formatSourceName(one.old)}`, { cause });
       });
       console.error(`made ${what}`);
       continue;
     }
     const isEarlier = stored.metadata.labels?.[sourceLabel] === inventory.server.id;
-    const isMeant = isEarlier || usedAsFound.includes(resource.kind) || asked.has(formatOldName(one.old));
+    const isMeant = isEarlier || usedAsFound.includes(resource.kind) || asked.has(formatSourceName(one.old));
     if (!isMeant && !isDeepStrictEqual(specOf(stored), specOf(object))) throw nameTakenError(one);
     if (!isEarlier && object.metadata.name !== defaultNamespace) console.error(`using the existing ${what}`);
   }
@@ -39,7 +39,7 @@ export async function createMissingSharedObjects(
 
 export function nameTakenError({ old, object, resource }: PlannedAdoptionObject): UsageError {
   return new UsageError(
-    `the cluster has another ${resource.kind} ${object.metadata.name}; choose a name with --map ${formatOldName(old)}=NAME`,
+    `the cluster has another ${resource.kind} ${object.metadata.name}; choose a name with --map ${formatSourceName(old)}=NAME`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readGivenFile } from '../shared/read-given-file.ts';
+import { readFileArgument } from '../shared/read-file-argument.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LxdAddress } from './lxd-api.ts';
 
@@ -39,9 +39,9 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
   }
   return {
     url,
-    cert: await readGivenFile(cert),
-    key: await readGivenFile(key),
-    serverCert: await readGivenFile(serverCert),
+    cert: await readFileArgument(cert),
+    key: await readFileArgument(key),
+    serverCert: await readFileArgument(serverCert),
   };
 }
 

@@ -1,5 +1,5 @@
 import { isApplication } from '../../lxd/translate-instance.ts';
-import { describeDisk, type Group } from './choose-groups.ts';
+import { describeDisk, type AdoptionGroup } from './choose-groups.ts';
 import { chooseCopyMethod } from './find-source-disk-path.ts';
 import type { Adoption } from './open-adoption.ts';
 import { listHostWideSysctls } from './plan-host-access.ts';
@@ -9,7 +9,7 @@ import { defaultProject } from './read-inventory.ts';
 type Sides = Pick<Adoption, 'here' | 'inventory'>;
 
 /** Returns why a group cannot be adopted, even if losses are accepted. */
-export function findObstacle(sides: Sides, group: Group): string | undefined {
+export function findObstacle(sides: Sides, group: AdoptionGroup): string | undefined {
   const found = [
     ...group.instances.map(evaluateInstance),
     ...group.volumes.map((one) => evaluateVolume(sides, one, group)),
@@ -28,7 +28,11 @@ function evaluateInstance(instance: PlannedInstance): string | undefined {
     : undefined;
 }
 
-function evaluateVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
+function evaluateVolume(
+  sides: Sides,
+  volume: PlannedVolume,
+  { instances }: AdoptionGroup,
+): string | undefined {
   // Refuse if a user of the volume is not adopted with it, as from another project: it would keep writing to the original.
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));

@@ -1,6 +1,6 @@
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { formatYaml } from '../shared/yaml.ts';
-import { formatOldName } from './names.ts';
+import { formatSourceName } from './names.ts';
 import { withDependencies } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
 import type { Plan, PlannedAdoptionObject } from './plan.ts';
@@ -20,7 +20,7 @@ export function formatPlan(plan: Plan): string {
   const head = [
     ...section(
       'Renamed (override with --map KIND/OLD=NEW):',
-      renamed.map(({ old, object }) => `${formatOldName(old)} -> ${object.metadata.name}`),
+      renamed.map(({ old, object }) => `${formatSourceName(old)} -> ${object.metadata.name}`),
     ),
     ...section('Not adopted:', [...listUnadoptedSettings([...all, ...later]), ...plan.others]),
     ...section(
@@ -42,7 +42,9 @@ export function formatPlan(plan: Plan): string {
 
 export function listUnadoptedSettings(planned: Iterable<PlannedAdoptionObject>): readonly string[] {
   return [
-    ...new Set([...planned].flatMap(({ old, left }) => left.map((what) => `${formatOldName(old)}: ${what}`))),
+    ...new Set(
+      [...planned].flatMap(({ old, left }) => left.map((what) => `${formatSourceName(old)}: ${what}`)),
+    ),
   ];
 }
 

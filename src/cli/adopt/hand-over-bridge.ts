@@ -15,7 +15,7 @@ import type { Adoption } from './open-adoption.ts';
 import { withDependencies } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
 import { createMissingSharedObjects } from './create-missing-shared-objects.ts';
-import { waitAtMost } from '../shared/wait-at-most.ts';
+import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
 import { pausedAnnotation } from '../../api/instance/adoption.ts';
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
@@ -61,7 +61,7 @@ async function takeSubnet(adoption: Adoption, bridge: PlannedBridge, old: LxdNet
   const made = await clusterApi.get(networks, { name: to }, signal);
   console.error('waiting until the members have seen that the subnet is free');
   if (made !== undefined)
-    await waitAtMost(adoption, 'making', `network ${to}`, (bounded) =>
+    await waitWithTimeout(adoption, 'making', `network ${to}`, (bounded) =>
       waitUntilReady(bounded, networks, made),
     );
   await replug(adoption, from, to);
@@ -84,7 +84,7 @@ export async function returnBridge(adoption: Adoption, bridge: PlannedBridge): P
   const left = await adoption.clusterApi.get(networks, { name: from }, adoption.signal);
   // Wait until the old Network is gone, because two bridges with the same subnet would have conflicting routes.
   if (left !== undefined)
-    await waitAtMost(adoption, 'making', `the removal of network ${from}`, (bounded) =>
+    await waitWithTimeout(adoption, 'making', `the removal of network ${from}`, (bounded) =>
       waitUntilGone(bounded, left),
     );
   const old = await readBridge(adoption, bridge);

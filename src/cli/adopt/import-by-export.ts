@@ -9,8 +9,8 @@ import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
 import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
-import { asClient } from '../shared/export-routes.ts';
-import { waitAtMost } from '../shared/wait-at-most.ts';
+import { toExportClient } from '../shared/export-routes.ts';
+import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
@@ -44,7 +44,7 @@ export async function importDiskByExport(adoption: Adoption, disk: Disk): Promis
   const patch = (restore: object | null) =>
     clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
   const asked = await patch({ snapshot: named.name });
-  await waitAtMost(adoption, 'copy', `the disk of ${asked.metadata.name}`, (bounded) =>
+  await waitWithTimeout(adoption, 'copy', `the disk of ${asked.metadata.name}`, (bounded) =>
     waitUntil(bounded, resourceOf(disk), asked, ({ status }) => status?.restored?.snapshot === named.name),
   );
   await patch(null);
@@ -67,7 +67,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly AdaptedSna
   await using spool = await openSpool();
   const findDisk = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
   const member = (await findAdoptedObject(adoption, disk))?.status?.member;
-  const client = asClient(connection);
+  const client = toExportClient(connection);
   for (const { was, name, expiresAt, description } of wanted) {
     const { described, read } = await findDisk(was);
     const job = startJob(client, 'import');
@@ -79,7 +79,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly AdaptedSna
       const metadata = nameSnapshotOf(disk, name);
       const spec = { of: snapshotOf(disk), image: image.metadata.name, expiresAt, description };
       const created = await clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, signal);
-      await waitAtMost(connection, 'copy', `snapshot ${metadata.name}`, (bounded) =>
+      await waitWithTimeout(connection, 'copy', `snapshot ${metadata.name}`, (bounded) =>
         waitForSnapshot(bounded, created),
       );
     } finally {

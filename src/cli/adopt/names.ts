@@ -1,20 +1,20 @@
 import type { LxdVolume } from '../../lxd/lxd-objects.ts';
 import { mapName, mapNames, namedKinds, type NamedKind } from '../../lxd/map-name.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { defaultProject, type Inventory, type OldProject } from './read-inventory.ts';
+import { defaultProject, type Inventory, type SourceProject } from './read-inventory.ts';
 
 /** The name of an object in the source installation. */
-export interface OldName {
+export interface SourceName {
   readonly kind: NamedKind;
   readonly name: string;
   /** Set for objects that belong to a project. */
   readonly project?: string | undefined;
 }
 
-export type NameMapper = (old: OldName) => string;
+export type NameMapper = (old: SourceName) => string;
 
 /** The form used by `--map` and by the annotation of adopted objects: `instance/web`, `instance/shop/web`. */
-export function formatOldName({ kind, name, project = defaultProject }: OldName): string {
+export function formatSourceName({ kind, name, project = defaultProject }: SourceName): string {
   // The alias of an image may have slashes.
   return [kind, ...(project === defaultProject && !name.includes('/') ? [] : [project]), name].join('/');
 }
@@ -32,14 +32,14 @@ export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, str
         throw new UsageError(`--map ${word}: "${name}" is not a valid name; use "${mapName(kind, name)}"`);
       const [, first = '', ...rest] = old.split('/');
       const within = rest.length === 0 ? { name: first } : { project: first, name: rest.join('/') };
-      return [formatOldName({ kind, ...within }), name];
+      return [formatSourceName({ kind, ...within }), name];
     }),
   );
 }
 
 /** Names a source volume. Adds its pool or member if another volume of the project has the same name. */
-export function nameOldVolume(
-  { volumes }: OldProject,
+export function nameSourceVolume(
+  { volumes }: SourceProject,
   { name, pool, location }: LxdVolume & { readonly pool: string },
 ): string {
   const namesakes = volumes.filter((other) => other.name === name);
@@ -55,12 +55,12 @@ export function createNameMapper(
   borrowsBridges: boolean,
 ): NameMapper {
   const usual = new Map<string, string>();
-  const add = (kind: NamedKind, olds: readonly (readonly [old: OldName, requested: string])[]): void => {
+  const add = (kind: NamedKind, olds: readonly (readonly [old: SourceName, requested: string])[]): void => {
     const mapped = mapNames(
       kind,
       olds.map(([, requested]) => requested),
     );
-    for (const [old, requested] of olds) usual.set(formatOldName(old), mapped.get(requested) ?? requested);
+    for (const [old, requested] of olds) usual.set(formatSourceName(old), mapped.get(requested) ?? requested);
   };
   const addAll = (
     kind: NamedKind,
@@ -84,7 +84,7 @@ export function createNameMapper(
     );
     addAll(
       'volume',
-      one.volumes.map((volume) => nameOldVolume(one, volume)),
+      one.volumes.map((volume) => nameSourceVolume(one, volume)),
       one.name,
     );
     addAll('acl', namesOf(one.acls), one.name);
@@ -108,7 +108,7 @@ export function createNameMapper(
     ),
   );
   return (old) =>
-    chosen.get(formatOldName(old)) ?? usual.get(formatOldName(old)) ?? mapName(old.kind, old.name);
+    chosen.get(formatSourceName(old)) ?? usual.get(formatSourceName(old)) ?? mapName(old.kind, old.name);
 }
 
 function namesOf(objects: readonly { readonly name: string }[]): readonly string[] {

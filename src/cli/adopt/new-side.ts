@@ -9,12 +9,18 @@ import { UsageError } from '../../base/usage-error.ts';
 import { waitForVolume } from '../volume/volume-access.ts';
 import { readSavedSourceConfig } from './kept-config.ts';
 import { chooseCopyMethod, findSourceDiskPath } from './find-source-disk-path.ts';
-import { oldIdAnnotation, oldNameAnnotation, sourceLabel, stageAnnotation, type Stage } from './marks.ts';
+import {
+  oldIdAnnotation,
+  oldNameAnnotation,
+  sourceLabel,
+  stageAnnotation,
+  type AdoptionStage,
+} from './marks.ts';
 import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTakenError } from './create-missing-shared-objects.ts';
-import { waitAtMost } from '../shared/wait-at-most.ts';
+import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
 
 export type AdoptedObject = Instance | StorageVolume;
 
@@ -158,7 +164,7 @@ export async function waitUntilPrepared(
   if (isInstance(disk))
     await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // the plan built this object as an Instance
   else
-    await waitAtMost(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
+    await waitWithTimeout(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
       waitForVolume(bounded, object as StorageVolume),
     ); // the plan built this object as a StorageVolume
 }
@@ -166,7 +172,7 @@ export async function waitUntilPrepared(
 export function setStage(
   { clusterApi, signal }: Adoption,
   disk: Disk,
-  stage: Stage,
+  stage: AdoptionStage,
   spec: object = {},
 ): Promise<AdoptedObject> {
   const patch = { metadata: { annotations: { [stageAnnotation]: stage } }, spec };

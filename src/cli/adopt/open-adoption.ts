@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findAddress, findLocalDaemon, type LocalDaemon, type SourceFlags } from './find-daemon.ts';
 import { LxdApi } from './lxd-api.ts';
-import { createNameMapper, formatOldName, parseMapFlags, type NameMapper } from './names.ts';
+import { createNameMapper, formatSourceName, parseMapFlags, type NameMapper } from './names.ts';
 import { planAdoption } from './plan-adoption.ts';
 import type { Plan } from './plan.ts';
 import { readInventory, type Inventory } from './read-inventory.ts';
@@ -47,7 +47,7 @@ export async function withAdoption(
       ? { daemon: await findLocalDaemon(address.socket, server.pid), member: await findOwnMember(connection) }
       : undefined;
   const chosen = await recoverAdoptedNames(connection, inventory, asked);
-  if (here !== undefined) chosen.set(formatOldName({ kind: 'member', name: server.name }), here.member);
+  if (here !== undefined) chosen.set(formatSourceName({ kind: 'member', name: server.name }), here.member);
   const borrowsBridges = here !== undefined;
   const nameOf = createNameMapper(inventory, chosen, borrowsBridges);
   const plan = planAdoption({ inventory, nameOf, borrowsBridges });

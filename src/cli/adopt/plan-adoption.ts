@@ -17,7 +17,7 @@ import type { NameMapper } from '../../lxd/translate-devices.ts';
 import { translateInstance, translateProfile, translateVolume } from '../../lxd/translate-instance.ts';
 import { translatePool } from '../../lxd/translate-pool.ts';
 import { configBeforeAdoption } from './kept-config.ts';
-import { nameOldVolume } from './names.ts';
+import { nameSourceVolume } from './names.ts';
 import { findNetworkProject, planNetworks, type NetworkPlan } from './plan-networks.ts';
 import {
   planObject,
@@ -27,7 +27,7 @@ import {
   type PlannedVolume,
   type PlanningContext,
 } from './plan.ts';
-import { idKey, type OldProject } from './read-inventory.ts';
+import { idKey, type SourceProject } from './read-inventory.ts';
 
 interface AdoptionInputs extends PlanningContext {
   readonly pools: ReadonlyMap<string, PlannedAdoptionObject>;
@@ -36,7 +36,7 @@ interface AdoptionInputs extends PlanningContext {
 
 /** The objects of a project that instances and profiles refer to. */
 interface Home extends AdoptionInputs {
-  readonly project: OldProject;
+  readonly project: SourceProject;
   readonly namespace: PlannedAdoptionObject;
   readonly volumes: readonly PlannedVolume[];
   readonly acls: ReadonlyMap<string, PlannedAdoptionObject>;
@@ -102,7 +102,7 @@ export function withDependencies(
   return seen;
 }
 
-function planProject(ground: AdoptionInputs, project: OldProject) {
+function planProject(ground: AdoptionInputs, project: SourceProject) {
   const left = Object.keys(project.config ?? {}).filter(
     (key) => !key.startsWith('features.') && key !== idKey,
   );
@@ -156,8 +156,8 @@ function planProject(ground: AdoptionInputs, project: OldProject) {
 
 function planVolume(
   ground: AdoptionInputs,
-  project: OldProject,
-  original: OldProject['volumes'][number],
+  project: SourceProject,
+  original: SourceProject['volumes'][number],
   namespace: PlannedAdoptionObject,
 ): PlannedVolume {
   const { pool } = original;
@@ -165,7 +165,7 @@ function planVolume(
   const planned = planObject(
     ground,
     storageVolumes,
-    { kind: 'volume', name: nameOldVolume(project, original), project: project.name },
+    { kind: 'volume', name: nameSourceVolume(project, original), project: project.name },
     {
       spec: { ...spec, ...beginHeld(ground) },
       left,

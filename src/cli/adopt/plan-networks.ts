@@ -8,19 +8,19 @@ import { translateNetwork } from '../../lxd/translate-network.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { configBeforeAdoption, readSavedSourceConfig } from './kept-config.ts';
 import { planObject, type PlannedAdoptionObject, type PlannedBridge, type PlanningContext } from './plan.ts';
-import { defaultProject, type OldProject } from './read-inventory.ts';
+import { defaultProject, type SourceProject } from './read-inventory.ts';
 
 export interface NetworkPlan {
   readonly bridges: readonly PlannedBridge[];
   readonly others: readonly string[];
   /** A NIC that names a host interface gets its own Network. */
-  findFor(project: OldProject, nic: LxdConfigMap): PlannedAdoptionObject | undefined;
+  findFor(project: SourceProject, nic: LxdConfigMap): PlannedAdoptionObject | undefined;
   /** Includes the networks that `findFor` has added. */
   list(): readonly PlannedAdoptionObject[];
 }
 
 /** Returns the project that holds the networks and ACLs which the instances of `project` use. */
-export function findNetworkProject({ inventory }: PlanningContext, project: OldProject): OldProject {
+export function findNetworkProject({ inventory }: PlanningContext, project: SourceProject): SourceProject {
   const isOwn = project.config?.['features.networks'] === 'true';
   return isOwn ? project : (inventory.projects.find(({ name }) => name === defaultProject) ?? project);
 }
@@ -29,7 +29,7 @@ export function planNetworks(planning: PlanningContext): NetworkPlan {
   const used = new Map<string, PlannedAdoptionObject>();
   const bridges = [];
   const others = [];
-  const keyOf = (project: OldProject, name: string): string => `${project.name}/${name}`;
+  const keyOf = (project: SourceProject, name: string): string => `${project.name}/${name}`;
   // The networks of all projects are listed, because an OVN network needs its uplink.
   const all = planning.inventory.projects.flatMap((project) =>
     project.networks.map((network) => ({ project, network })),
@@ -75,7 +75,7 @@ export function planNetworks(planning: PlanningContext): NetworkPlan {
 
 function planManaged(
   planning: PlanningContext,
-  project: OldProject,
+  project: SourceProject,
   network: LxdNetwork,
   uplink: PlannedAdoptionObject | undefined,
 ): PlannedAdoptionObject | undefined {
@@ -127,7 +127,7 @@ function planManaged(
 
 function planParent(
   planning: PlanningContext,
-  project: OldProject,
+  project: SourceProject,
   nic: LxdConfigMap,
 ): PlannedAdoptionObject | undefined {
   const { nictype, parent, vlan } = nic;

@@ -4,12 +4,12 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { LxdImage, LxdInstance, LxdVolume } from '../../lxd/lxd-objects.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
-import { formatOldName, type NameMapper, type OldName } from './names.ts';
+import { formatSourceName, type NameMapper, type SourceName } from './names.ts';
 import type { Inventory } from './read-inventory.ts';
 
 /** The object that one source object becomes. */
 export interface PlannedAdoptionObject<T extends KubernetesObject = KubernetesObject> {
-  readonly old: OldName;
+  readonly old: SourceName;
   readonly resource: Resource<T>;
   readonly object: T;
   /** The settings that cannot be adopted. */
@@ -67,7 +67,7 @@ export function isInstance(disk: Disk): disk is PlannedInstance {
 export function planObject<T extends KubernetesObject>(
   { inventory, nameOf }: PlanningContext,
   resource: Resource<T>,
-  old: OldName,
+  old: SourceName,
   {
     spec,
     left = [],
@@ -85,7 +85,7 @@ export function planObject<T extends KubernetesObject>(
     ...place,
     labels: { [sourceLabel]: inventory.server.id },
     // An object with an explicit name is only derived from the source object, so it does not record the source's name.
-    ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatOldName(old) } }),
+    ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatSourceName(old) } }),
   };
   const object: KubernetesObject = { apiVersion, kind, metadata, ...(spec && { spec }) };
   return { old, resource, object: object as T, left, needs }; // the API validates the object

@@ -13,7 +13,7 @@ import { proxyKeys, translateProxyKeys, type ProxyChange } from '../../lxd/proxy
 import { UsageError } from '../../base/usage-error.ts';
 import { LxdError, type LxdApi } from './lxd-api.ts';
 
-export interface OldServer {
+export interface SourceServer {
   /** The source server's product name: `lxd` or `incus`. */
   readonly product: string;
   /** The same on all members of the source cluster, and stable across certificate renewals. */
@@ -24,7 +24,7 @@ export interface OldServer {
   readonly isClustered: boolean;
 }
 
-export interface OldProject extends LxdObjectBase {
+export interface SourceProject extends LxdObjectBase {
   readonly instances: readonly LxdInstance[];
   /** The profiles that the project's instances use, including those of the default project. */
   readonly profiles: readonly LxdProfile[];
@@ -35,10 +35,10 @@ export interface OldProject extends LxdObjectBase {
 }
 
 export interface Inventory {
-  readonly server: OldServer;
+  readonly server: SourceServer;
   readonly pools: readonly LxdPool[];
   readonly groups: readonly (LxdObjectBase & { readonly members?: readonly string[] | null })[];
-  readonly projects: readonly OldProject[];
+  readonly projects: readonly SourceProject[];
   /** The source's proxy settings. Absent if the source has none that can be translated. */
   readonly proxy?: ProxyChange | undefined;
   /** The other objects, by kind and name. */
@@ -107,7 +107,7 @@ function readProxy(config: Readonly<Record<string, unknown>>): ProxyChange | und
 
 type Reader = Awaited<ReturnType<typeof createReader>>;
 
-async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal) {
+async function createReader(api: LxdApi, server: SourceServer, signal: AbortSignal) {
   const list = async <T>(path: string, project = defaultProject): Promise<readonly T[]> =>
     (await api.get<T[] | null>(`${path}?recursion=1&project=${encodeURIComponent(project)}`, signal)) ?? [];
   const members = server.isClustered
@@ -144,7 +144,7 @@ async function readProject(
   reader: Reader,
   project: LxdObjectBase,
   pools: readonly LxdPool[],
-): Promise<OldProject> {
+): Promise<SourceProject> {
   const { name, config } = project;
   // Skip a project that lacks the feature, because LXD would list the default project's objects for it.
   const listOwn = async <T>(feature: string, path: string): Promise<readonly T[]> =>
@@ -175,7 +175,7 @@ async function readProject(
 
 async function readOthers(
   reader: Reader,
-  projects: readonly OldProject[],
+  projects: readonly SourceProject[],
   pools: readonly LxdPool[],
 ): Promise<readonly string[]> {
   const places = [

@@ -1,5 +1,5 @@
 import { adoptionHold } from '../../api/instance/adoption.ts';
-import { listDisks, type Group } from './choose-groups.ts';
+import { listDisks, type AdoptionGroup } from './choose-groups.ts';
 import { isTakenOverStage, stageOf } from './marks.ts';
 import { findAdoptedObject, setStage, waitUntilRunning } from './new-side.ts';
 import { reenableSource } from './old-side.ts';
@@ -10,7 +10,7 @@ import { isInstance } from './plan.ts';
  * Undoes an adoption. The adopted objects keep their data, but are stopped and put on hold (`spec.hold`). Only then are the
  * originals started again.
  */
-export async function revertAdoption(adoption: Adoption, group: Group): Promise<void> {
+export async function revertAdoption(adoption: Adoption, group: AdoptionGroup): Promise<void> {
   for (const disk of listDisks(group).toReversed()) {
     const found = await findAdoptedObject(adoption, disk);
     if (found === undefined || stageOf(found) === 'copying') continue;

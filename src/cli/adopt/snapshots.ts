@@ -10,7 +10,7 @@ import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
-import { waitAtMost } from '../shared/wait-at-most.ts';
+import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
 
 export type MissingSnapshot = AdaptedSnapshot & { readonly original: LxdSnapshot };
 
@@ -78,7 +78,7 @@ export async function snapshotAdoptedDisk(
 }
 
 function waitUntilTaken(adoption: Adoption, snapshot: Snapshot): Promise<void> {
-  return waitAtMost(adoption, 'copy', `snapshot ${snapshot.metadata.name}`, (bounded) =>
+  return waitWithTimeout(adoption, 'copy', `snapshot ${snapshot.metadata.name}`, (bounded) =>
     waitForSnapshot(bounded, snapshot),
   );
 }

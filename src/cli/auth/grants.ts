@@ -2,7 +2,7 @@ import type { Subject } from '../../api/access/permissions.ts';
 import { clusterRoleBindings, roleBindings, roles, type RoleBinding } from '../../api/builtin.ts';
 import { identities, instances } from '../../api/generated/resources.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { buildInstanceRules, findRole, describeScope, type Scope } from './ready-roles.ts';
+import { buildInstanceRules, findRole, describeScope, type Scope } from './predefined-roles.ts';
 import { formatSubject, parseSubject } from './subjects.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';

@@ -2,7 +2,7 @@ import { clusterRoleBindings, roleBindings } from '../../api/builtin.ts';
 import { clusters, identities } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { nameRole, describeScope } from './ready-roles.ts';
+import { nameRole, describeScope } from './predefined-roles.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { requireIdentity } from './auth.ts';

@@ -11,7 +11,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
-import { atMostEvery } from '../../base/at-most-every.ts';
+import { throttle } from '../../base/throttle.ts';
 import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
@@ -201,7 +201,7 @@ export function createOnlineCheck(
   { clusterApi, signal }: ClusterConnection,
   work: 'backup' | 'drill',
 ): (member: string | undefined) => Promise<void> {
-  return atMostEvery(systemClock, 3_000, async (member: string | undefined) => {
+  return throttle(systemClock, 3_000, async (member: string | undefined) => {
     if (
       member !== undefined &&
       isMemberOffline(await retryDuringElection(() => getMember(clusterApi, member, signal)))

@@ -29,14 +29,14 @@ export interface Change {
   readonly what: string;
 }
 
-export interface TakenDisk {
+export interface ClaimedDisk {
   readonly member: string;
   readonly disk: HostDisk;
   readonly purpose: string;
 }
 
 export interface CloudPlan {
-  readonly disks: readonly TakenDisk[];
+  readonly disks: readonly ClaimedDisk[];
   /** The objects to write. Controllers order them by their dependencies, so the setup continues if this program exits. */
   readonly changes: readonly Change[];
 }
@@ -71,7 +71,7 @@ function take(
   requests: readonly DiskSetup[] = [],
   purpose: string,
   { hosts }: CloudInventory,
-): readonly TakenDisk[] {
+): readonly ClaimedDisk[] {
   return requests.flatMap(({ member, path }) =>
     hosts.flatMap((host) => {
       const disk = host.name === member ? findDisk(host, path) : undefined;
@@ -82,7 +82,7 @@ function take(
 
 function planLocal(
   { driver }: LocalSetup,
-  disks: readonly TakenDisk[],
+  disks: readonly ClaimedDisk[],
   { hosts, pools }: CloudInventory,
 ): readonly Change[] {
   const name = cloudObjectNames.localPool;
@@ -105,7 +105,7 @@ function planLocal(
 
 function planCeph(
   desired: CephSetup,
-  disks: readonly TakenDisk[],
+  disks: readonly ClaimedDisk[],
   survey: CloudInventory,
 ): readonly Change[] {
   const { fileSystem, publicNetwork, clusterNetwork, config } = desired;
@@ -147,7 +147,7 @@ function planCeph(
   return changes;
 }
 
-function describeRedundancy(disks: readonly TakenDisk[]): string {
+function describeRedundancy(disks: readonly ClaimedDisk[]): string {
   const hosts = new Set(disks.map(({ member }) => member)).size;
   if (hosts >= 3) return '3 copies of all data, each on a different member';
   return `it does NOT survive the loss of ${disks.length === 1 ? 'its disk' : 'a member'} until three members have disks`;

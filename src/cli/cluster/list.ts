@@ -11,7 +11,7 @@ import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { memberSettings } from '../../api/defaults.ts';
-import { printHold } from './upgrade-hold.ts';
+import { printFeatureLevelHold } from './upgrade-hold.ts';
 
 /** Without a name, shows the cluster, mainly its conditions: what is missing, and what is in progress. */
 export async function showMember(
@@ -47,7 +47,7 @@ export const memberColumns: readonly Column<Member>[] = [
 
 export async function listMembers(connection: ClusterConnection, flags: OutputFlags): Promise<void> {
   await createListCommand(members, memberColumns)(connection, flags);
-  if (flags.output === 'table' || flags.output === 'wide') await printHold(connection);
+  if (flags.output === 'table' || flags.output === 'wide') await printFeatureLevelHold(connection);
 }
 
 const clusterColumns: readonly Column<Cluster>[] = [

@@ -21,7 +21,7 @@ const reportMs = 15_000;
 const finishMs = 60_000;
 
 /** Prints a note on standard error if the feature level is held, and the user may read that. */
-export async function printHold({ clusterApi, signal }: ClusterConnection): Promise<void> {
+export async function printFeatureLevelHold({ clusterApi, signal }: ClusterConnection): Promise<void> {
   const cluster = await clusterApi.get(clusters, place, signal).catch(ignoreReasons('Forbidden'));
   const hold = findUpgradeHold(cluster, (await clusterApi.list(members, {}, signal)).items);
   if (hold === undefined) return;

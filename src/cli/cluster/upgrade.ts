@@ -18,7 +18,7 @@ import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import type { GlobalFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { finishUpgrade, printHold } from './upgrade-hold.ts';
+import { finishUpgrade, printFeatureLevelHold } from './upgrade-hold.ts';
 
 interface UpgradeFlags extends GlobalFlags, WaitFlags {
   readonly cancel?: boolean;
@@ -56,7 +56,7 @@ export async function upgradeCluster(connection: ClusterConnection, flags: Upgra
   if (request === undefined || flags.wait === false || flags.dryRun === true) return;
   await follow(request, flags);
   // The upgrade has succeeded, whether or not this note can be printed.
-  await withCluster(flags.kubeconfig, printHold, answerMs).catch(() => undefined);
+  await withCluster(flags.kubeconfig, printFeatureLevelHold, answerMs).catch(() => undefined);
 }
 
 async function readUpgrade({

@@ -1,10 +1,10 @@
-export interface Notes {
+export interface TranslationNotes {
   readonly add: (key: string, text: string) => void;
   /** Returns one line for each text, which starts with all keys that it concerns. */
   readonly list: () => readonly string[];
 }
 
-export function createNotes(): Notes {
+export function createTranslationNotes(): TranslationNotes {
   const keysByText = new Map<string, Set<string>>();
   return {
     add: (key, text) => void keysByText.set(text, (keysByText.get(text) ?? new Set<string>()).add(key)),

@@ -1,4 +1,4 @@
-import { capabilityNames, withheldCapabilities } from '../../api/instance/capabilities.ts';
+import { capabilityNames, alwaysDroppedCapabilities } from '../../api/instance/capabilities.ts';
 import { findClosestWord } from '../../base/suggest-valid-values.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
 import { listPairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
@@ -26,7 +26,7 @@ export function readCapabilities(list: 'add' | 'drop'): Rule {
 }
 
 function explainCapability(name: string, list: 'add' | 'drop'): string | undefined {
-  if (list === 'add' && withheldCapabilities.includes(name))
+  if (list === 'add' && alwaysDroppedCapabilities.includes(name))
     return `${name} is ignored: it acts on the host, and no container gets it`;
   if (name === 'ALL' || capabilityNames.includes(name)) return undefined;
   const meant = findClosestWord(name, capabilityNames);

@@ -23,7 +23,7 @@ import { checkKeys, refuseVersion1 } from './check-keys.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
 import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
-import { createNotes } from './notes.ts';
+import { createTranslationNotes } from './notes.ts';
 import { parseEnvFile } from './parse-env-file.ts';
 import { readEnvironment, type Environment, type ReadEnvFile } from './read-environment.ts';
 import { listOneShots, readReplicas } from './read-lifecycle.ts';
@@ -75,7 +75,7 @@ export async function translateCompose(
   if (document.kind === 'mapping') checkKeys(document);
   if (childOf(document, 'services')?.kind !== 'mapping')
     throw new DocumentError({ file: document.file }, 'it has no services, so it is not a Compose file');
-  const notes = createNotes();
+  const notes = createTranslationNotes();
   const { scope, name } = await readVariables(new MapFieldReader(document), options, notes.add);
   const fields = new MapFieldReader(interpolate(document, scope));
   const services = fields.map('services');

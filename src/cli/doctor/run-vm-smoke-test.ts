@@ -7,7 +7,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import { deleteTemporaryObject } from '../../runtime/delete-temporary-object.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -134,7 +134,7 @@ function awaitRounds(trial: Trial): Promise<void> {
   const path = `${resourcePath(instances, trial)}/log`;
   return waitForVm(trial, async ({ status }) => {
     if (!isTrue(status, 'Running')) return false;
-    const log = await text(await sendContent(trial.endpoint, { method: 'GET', path }, trial.signal));
+    const log = await text(await sendStreamingRequest(trial.endpoint, { method: 'GET', path }, trial.signal));
     if (log.includes(serialOutputMarkers.bad))
       throw new Error('the guest did not read back what it had written to its disk');
     return log.split(serialOutputMarkers.good).length > leastRounds;

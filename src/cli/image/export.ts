@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { images } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getImage } from './image-access.ts';
 import { resolveOutputFile } from '../shared/output-file.ts';
@@ -29,7 +29,7 @@ export async function exportImage(
   using _drafts = removeOnSignal(...files.map((file) => `${file}.part`));
   try {
     const path = `${resourcePath(images, { name, namespace })}/content?anyMember=true`;
-    const content = await sendContent(endpoint, { method: 'GET', path }, signal);
+    const content = await sendStreamingRequest(endpoint, { method: 'GET', path }, signal);
     if ((await writeParts(content, { target, meta }, metadataBytes)) !== digest)
       throw new Error(`image "${name}" arrived with another digest; it may have been updated, try again`);
     for (const file of files) await rename(`${file}.part`, file);

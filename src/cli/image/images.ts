@@ -16,7 +16,7 @@ import { copyImage, fingerprintOf, getImage } from './image-access.ts';
 import { listIfAllowed, requireExisting } from '../instance/shared/require-existing.ts';
 import { formatObjects, formatJsonOrYaml, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { matches } from '../instance/shared/parse-filter.ts';
+import { matchesFilter } from '../instance/shared/parse-filter.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 interface ForceFlags {
@@ -115,7 +115,7 @@ export function matchesImageFilter(
   const [key = '', value] = word.toLowerCase().split('=', 2);
   if (value !== undefined) {
     const found = properties[key]?.toLowerCase();
-    return found === value || (found !== undefined && matches(found, value));
+    return found === value || (found !== undefined && matchesFilter(found, value));
   }
   return texts.some((text) => text.toLowerCase().includes(key));
 }

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { images } from '../../api/generated/resources.ts';
 import { importingMemberOf } from '../../api/image/image-source.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { waitForImage } from './fetch-image.ts';
@@ -43,7 +43,7 @@ export async function sendImage(
   const path = `${resourcePath(images, { name, namespace })}/content${query}`;
   try {
     await waitUntil(connection, images, image, (seen) => importingMemberOf(seen) !== undefined);
-    (await sendContent(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
+    (await sendStreamingRequest(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
   } catch (error) {
     // Delete the Image, because nothing else would upload the missing content.
     await clusterApi.delete(images, { name, namespace }, {}, signal);

@@ -20,7 +20,7 @@ import { requireFreeName, withFreeAddresses } from '../../restore/plan/plan-impo
 import { mapName } from '../../lxd/map-name.ts';
 import { translateVolume } from '../../lxd/translate-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { asClient, throwAsUsage } from '../shared/export-routes.ts';
+import { toExportClient, rethrowAsUsageError } from '../shared/export-routes.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { measureDisk, type Backup } from './backup.ts';
 import { attachDataDisks, planDataDisks } from './data-disks.ts';
@@ -95,7 +95,7 @@ async function importInstance(
   const { instance } = archive.index;
   if (instance === undefined) throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? instance.name;
-  await requireFreeName(asClient(connection), name).catch(throwAsUsage);
+  await requireFreeName(toExportClient(connection), name).catch(rethrowAsUsageError);
   const renamed = renameVolumes(instance, archive.volumes ?? [], name);
   const volumes = renamed.volumes.map((one) => ({ ...one, spec: fitVolume(one.spec, flags) }));
   const free = await freeAddresses(connection, specForImport(renamed.spec, 'import'));
@@ -152,7 +152,7 @@ async function planInstance(
   if (backup.instance === undefined)
     throw new UsageError(`${file} contains a volume; use "muster volume import"`);
   const name = given ?? mapName('instance', backup.instance.name);
-  await requireFreeName(asClient(connection), name).catch(throwAsUsage);
+  await requireFreeName(toExportClient(connection), name).catch(rethrowAsUsageError);
   const {
     spec: fitted,
     left,

@@ -5,7 +5,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
 import { maxYamlBytes } from './lxd/parse-index.ts';
-import { openContent, type Source } from './open-content.ts';
+import { openContent, type InputSource } from './open-content.ts';
 import { openVmDiskImage } from './open-vm-disk-image.ts';
 import { openOva } from './open-ova.ts';
 import { openTarballAsVolume, openRootFileSystem, openVzdump, pctConfigEntry } from './open-tarball.ts';
@@ -27,7 +27,10 @@ const refusals: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Detects the file's format from its first bytes. Returns undefined for a Muster export. */
-export async function openBackup(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
+export async function openBackup(
+  source: InputSource,
+  wanted: 'instance' | 'volume',
+): Promise<Backup | undefined> {
   try {
     return await recognise(source, wanted);
   } catch (cause) {
@@ -36,7 +39,7 @@ export async function openBackup(source: Source, wanted: 'instance' | 'volume'):
   }
 }
 
-async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
+async function recognise(source: InputSource, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
   const name = basename(source.file).replace(
     /(\.(tar|t?[gx]z|bz2|lzma|lz4|lzo|zst|squashfs|qcow2|raw|img|vmdk|vhdx|vdi|ova))+$/i,
     '',

@@ -7,14 +7,14 @@ import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts
 import { isTarHeader } from '../../base/tar/header.ts';
 
 /** A local file, decompressed. */
-export interface Content extends AsyncDisposable {
+export interface InputContent extends AsyncDisposable {
   readonly compression: string | undefined;
   /** The size of the content. Undefined if the file is compressed. */
   readonly sizeBytes: number | undefined;
   readonly reader: ByteReader;
 }
 
-export interface Source {
+export interface InputSource {
   readonly file: string;
   readonly signal: AbortSignal;
   /** Receives the read progress. */
@@ -38,7 +38,7 @@ const compressions = [
   },
 ] as const;
 
-export async function openContent({ file, signal, report }: Source): Promise<Content> {
+export async function openContent({ file, signal, report }: InputSource): Promise<InputContent> {
   const { handle, sizeBytes, start } = await openFile(file);
   const hex = start.toString('hex', 0, 8);
   const compression = isTarHeader(start) ? undefined : compressions.find(({ magic }) => magic.test(hex));

@@ -8,7 +8,7 @@ import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { readText, printableEntryName, printableText, type Entry } from '../../base/tar/entry.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
 import type { Backup, Disk, BackupReadContext, DataDisk } from './backup.ts';
-import { openContent, type Source } from './open-content.ts';
+import { openContent, type InputSource } from './open-content.ts';
 import { parseOvf, type DiskFile } from './parse-ovf.ts';
 import { spoolAll, type Spool } from './scratch-file.ts';
 import { packRawDisk } from './open-vm-disk-image.ts';
@@ -17,7 +17,7 @@ const maxOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
 
 /** The disks are sent unchanged: qemu-img reads them only in a member's sandbox, never on this host. */
-export async function openOva(source: Source, name: string): Promise<Backup> {
+export async function openOva(source: InputSource, name: string): Promise<Backup> {
   const { instance, disk, dataDisks: others, left } = parseOvf(await readDescriptor(source), name);
   // The slash keeps a disk's key from colliding with a snapshot's name, which cannot contain one.
   const keyOf = (file: DiskFile): string => `/${file.name}`;
@@ -31,7 +31,7 @@ export async function openOva(source: Source, name: string): Promise<Backup> {
 }
 
 /** Reads the OVF descriptor. It should be the archive's first file, but not every tar command puts it there. */
-async function readDescriptor(source: Source): Promise<string> {
+async function readDescriptor(source: InputSource): Promise<string> {
   await using content = await openContent(source);
   for await (const entry of readEntries(content.reader)) {
     if (!hasExtension(entry, 'ovf')) continue;
@@ -50,7 +50,7 @@ function hasExtension({ name }: Entry, extension: string): boolean {
 }
 
 async function readDisks(
-  source: Source,
+  source: InputSource,
   files: ReadonlyMap<string, DiskFile>,
   dataDisks: readonly DataDisk[],
   reading: BackupReadContext,

@@ -2,7 +2,7 @@ import { machine } from 'node:os';
 import type { LxdInstance } from '../../lxd/lxd-objects.ts';
 import { packMetadata, spooledDisk, type Backup, type Disk, type BackupReadContext } from './backup.ts';
 import { relativeEntryName } from './lxd/layout.ts';
-import { openContent, type Source } from './open-content.ts';
+import { openContent, type InputSource } from './open-content.ts';
 import { parsePctConfig } from './parse-pct-config.ts';
 import type { Entry } from '../../base/tar/entry.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
@@ -11,7 +11,7 @@ import { createTreeWriter } from './tree-writer.ts';
 export const pctConfigEntry = 'etc/vzdump/pct.conf';
 
 /** Opens a container dump written by Proxmox's `vzdump`. */
-export function openVzdump(source: Source, name: string, pctConfig: string): Backup {
+export function openVzdump(source: InputSource, name: string, pctConfig: string): Backup {
   const { instance, left } = parsePctConfig(pctConfig, name);
   const read = (reading: BackupReadContext) =>
     readTree(source, reading, instance, ({ name: path }) => {
@@ -21,7 +21,7 @@ export function openVzdump(source: Source, name: string, pctConfig: string): Bac
   return { what: 'a Proxmox dump', instance, snapshots: [], left, read };
 }
 
-export function openRootFileSystem(source: Source, name: string): Backup {
+export function openRootFileSystem(source: InputSource, name: string): Backup {
   const instance: LxdInstance = { name, profiles: ['default'] };
   async function read(reading: BackupReadContext) {
     const seen = { system: false };
@@ -36,13 +36,13 @@ export function openRootFileSystem(source: Source, name: string): Backup {
   return { what: 'a root file system', instance, snapshots: [], left: [], read };
 }
 
-export function openTarballAsVolume(source: Source, name: string): Backup {
+export function openTarballAsVolume(source: InputSource, name: string): Backup {
   const read = (reading: BackupReadContext) => readTree(source, reading, {}, () => true);
   return { what: 'an archive of files', volume: { name }, snapshots: [], left: [], read };
 }
 
 async function readTree(
-  source: Source,
+  source: InputSource,
   { spool, leaveOut, report }: BackupReadContext,
   { architecture = machine() }: Pick<LxdInstance, 'architecture'>,
   isWanted: (entry: Entry) => boolean,

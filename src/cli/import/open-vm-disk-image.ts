@@ -9,7 +9,7 @@ import {
   type Disk,
   type BackupReadContext,
 } from './backup.ts';
-import { openContent, type Source } from './open-content.ts';
+import { openContent, type InputSource } from './open-content.ts';
 import { spoolAll } from './scratch-file.ts';
 import { readSome, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { describeFile, type ContentChunk } from '../../base/tar/entry.ts';
@@ -17,7 +17,7 @@ import { createTreeWriter } from './tree-writer.ts';
 
 /** A raw disk is sent without its holes. Other formats are sent unchanged: qemu-img reads them only in a member's sandbox. */
 export function openVmDiskImage(
-  source: Source,
+  source: InputSource,
   name: string,
   format: DiskFormat,
   capacityBytes?: number,
@@ -58,7 +58,7 @@ export async function packRawDisk(
 }
 
 /** Reads the whole disk, because the size of a compressed one is known only at its end. */
-async function measure(source: Source): Promise<number> {
+async function measure(source: InputSource): Promise<number> {
   await using content = await openContent(source);
   let sizeBytes = 0;
   for await (const { length } of readSome(content.reader)) sizeBytes += length;

@@ -18,9 +18,9 @@ import { streamFile } from '../../base/tar/plain-files.ts';
 import { importArchive } from '../../restore/run-import.ts';
 import { formatIndex } from '../../export/index-entry.ts';
 import { withQuery } from '../../runtime/request.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { asClient, findSubresource, throwAsUsage } from '../shared/export-routes.ts';
+import { toExportClient, findSubresource, rethrowAsUsageError } from '../shared/export-routes.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
 import { rollBackImportedObject } from './roll-back-imported-object.ts';
 
@@ -71,10 +71,10 @@ export async function upload(
     const query = { prepared: 'true', atomic: String(isAtomic), ...(target === undefined ? {} : { target }) };
     await (
       path === undefined
-        ? importArchive(asClient(connection), order, { content }, report)
+        ? importArchive(toExportClient(connection), order, { content }, report)
         : send(connection, withQuery(path, query), content, report)
     ).catch((error: unknown) => {
-      if (statuses.length === 0) throwAsUsage(error);
+      if (statuses.length === 0) rethrowAsUsageError(error);
     });
   }
   const [{ phase, message, member = 'its member', uid } = {}] = statuses;
@@ -105,7 +105,7 @@ async function send(
   report: (status: ImportStatus) => void,
 ): Promise<void> {
   const body = Readable.from(content, { objectMode: false });
-  const input = await sendContent(endpoint, { method: 'PUT', path, body }, signal);
+  const input = await sendStreamingRequest(endpoint, { method: 'PUT', path, body }, signal);
   for await (const line of createInterface({ input })) report(JSON.parse(line) as ImportStatus); // the route's format
 }
 

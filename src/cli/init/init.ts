@@ -24,7 +24,7 @@ import { surveyHost } from './survey-host.ts';
 import { openTerminalPrompter } from './terminal-prompter.ts';
 import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
 import { printNote } from '../shared/forms/read-input.ts';
-import { readGivenFile } from '../shared/read-given-file.ts';
+import { readFileArgument } from '../shared/read-file-argument.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 export interface InitFlags {
@@ -138,5 +138,5 @@ async function withCertificate(preseed: Preseed): Promise<Preseed> {
   const file = cluster?.clusterCertificatePath;
   if (cluster === undefined || file === undefined || cluster.clusterCertificate !== undefined) return preseed;
   const problem = `preseed: cannot read cluster.cluster_certificate_path ${file}`;
-  return { ...preseed, cluster: { ...cluster, clusterCertificate: await readGivenFile(file, problem) } };
+  return { ...preseed, cluster: { ...cluster, clusterCertificate: await readFileArgument(file, problem) } };
 }

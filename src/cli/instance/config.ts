@@ -22,7 +22,7 @@ interface ExpandedFlags {
 }
 
 /** Prints an instance's spec, or without a name the cluster's. */
-export async function showConfig(
+export async function printSpec(
   connection: ClusterConnection,
   name: string | undefined,
   flags: ExpandedFlags = {},
@@ -58,14 +58,14 @@ function withoutCarriedOut(
   return { ...spec, ...findPendingDiskRequests(instance) };
 }
 
-export async function printConfig(
+export async function printConfigKey(
   connection: ClusterConnection,
   name: string,
   key: string | undefined,
   flags: ExpandedFlags = {},
 ): Promise<void> {
   if (key === undefined && isClusterSettingArgument(name)) await printSetting(connection, name, key);
-  else if (key === undefined) await showConfig(connection, name, flags);
+  else if (key === undefined) await printSpec(connection, name, flags);
   else printValue(readConfigKey(await readSpec(connection, name, flags), key));
 }
 

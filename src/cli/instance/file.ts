@@ -12,7 +12,7 @@ import { resourcePath } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { openEditor } from '../../base/open-editor.ts';
-import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
+import { sendStreamingRequest, type StreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { checkPulledTree } from './shared/check-pulled-tree.ts';
 import { getInstance } from './shared/instance-access.ts';
@@ -267,7 +267,7 @@ async function isLocalDirectory(target: string): Promise<boolean> {
 async function ask(
   connection: ClusterConnection,
   { instance, path: place }: RemotePath,
-  method: ContentExchange['method'],
+  method: StreamingRequest['method'],
   query: Readonly<Record<string, string>>,
   body?: Readable,
 ): Promise<IncomingMessage> {
@@ -275,7 +275,7 @@ async function ask(
   const parameters = new URLSearchParams({ path: place, ...query });
   const whole = `${resourcePath(instances, { name: instance, namespace })}/files?${parameters.toString()}`;
   try {
-    return await sendContent(
+    return await sendStreamingRequest(
       endpoint,
       { method, path: whole, ...(body === undefined ? {} : { body }) },
       signal,

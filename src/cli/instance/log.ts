@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 
@@ -23,7 +23,7 @@ export async function printLog(connection: ClusterConnection, name: string, flag
   });
   const path = `${resourcePath(instances, { name, namespace })}/log?${query.toString()}`;
   try {
-    const answer = await sendContent(endpoint, { method: 'GET', path }, signal);
+    const answer = await sendStreamingRequest(endpoint, { method: 'GET', path }, signal);
     const { stdout } = process;
     if (stdout.isTTY) await pipeline(answer, createPlainText(), stdout, { end: false });
     else await pipeline(answer, stdout, { end: false });

@@ -1,4 +1,4 @@
-import { hasVolumes } from '../../api/capture/with-volumes.ts';
+import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, snapshots } from '../../api/generated/resources.ts';
@@ -84,7 +84,7 @@ export async function restoreSnapshot(
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
   warnOfInconsistency(found);
-  const withVolumes = hasVolumes(found) ? withoutVolumes !== true : undefined;
+  const withVolumes = includesVolumeSnapshots(found) ? withoutVolumes !== true : undefined;
   await reportVolumes(
     connection,
     instance,

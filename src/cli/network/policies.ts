@@ -92,7 +92,7 @@ function openKind<T extends Policy>(
   };
 }
 
-export const kinds = {
+export const policyKinds = {
   acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }], aclForm),
   'address-set': openKind(networkAddressSets, [], addressSetForm),
   forward: openKind(networkForwards, [
@@ -133,7 +133,7 @@ export function addRule(
 ): Promise<void> {
   const direction = parseDirection(word);
   const rule = readAclRule(direction, readKeyValues(settings));
-  return kinds.acl.change(connection, name, (spec) => {
+  return policyKinds.acl.change(connection, name, (spec) => {
     const rules: readonly object[] = spec[direction]?.rules ?? [];
     const index = position === undefined ? rules.length : parsePosition(position, rules.length + 1);
     return { [direction]: { rules: rules.toSpliced(index, 0, rule) } };
@@ -147,7 +147,7 @@ export function removeRule(
   position: string,
 ): Promise<void> {
   const direction = parseDirection(word);
-  return kinds.acl.change(connection, name, (spec) => {
+  return policyKinds.acl.change(connection, name, (spec) => {
     const rules: readonly object[] = spec[direction]?.rules ?? [];
     return { [direction]: { rules: rules.toSpliced(parsePosition(position, rules.length), 1) } };
   });
@@ -174,7 +174,7 @@ export function addAddresses(
   name: string,
   added: readonly string[],
 ): Promise<void> {
-  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => ({
+  return policyKinds['address-set'].change(connection, name, ({ addresses = [] }) => ({
     addresses: [...new Set([...addresses, ...added])],
   }));
 }
@@ -184,7 +184,7 @@ export function removeAddresses(
   name: string,
   removed: readonly string[],
 ): Promise<void> {
-  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => {
+  return policyKinds['address-set'].change(connection, name, ({ addresses = [] }) => {
     const stranger = removed.find((one) => !addresses.includes(one));
     if (stranger !== undefined) throw new UsageError(`address set ${name} has no entry ${stranger}`);
     return { addresses: addresses.filter((one) => !removed.includes(one)) };

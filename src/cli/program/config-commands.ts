@@ -25,7 +25,7 @@ export function addConfigCommands(program: Command): void {
     .description("print an instance's own configuration, without its profiles; without a name, the cluster's")
     .option('-e, --expanded', 'include the configuration from its profiles')
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).showConfig));
+    .action(lazyClusterAction(async () => (await load()).printSpec));
   addNamespacedCommand(
     config,
     'get <instance> [key]',
@@ -33,7 +33,7 @@ export function addConfigCommands(program: Command): void {
   )
     .option('-e, --expanded', 'include the settings from its profiles')
     .addHelpText('after', help)
-    .action(lazyClusterAction(async () => (await load()).printConfig));
+    .action(lazyClusterAction(async () => (await load()).printConfigKey));
   addNamespacedCommand(
     config,
     'set <instance> [settings...]',

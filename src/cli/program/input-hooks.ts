@@ -19,8 +19,8 @@ export function addStdinValueHooks(program: Command): void {
     if (command.name() !== 'set' || !Array.isArray(given.at(-1))) return;
     const words = given.flat();
     if (!words.some((word) => word.endsWith('-')) || process.stdin.isTTY) return;
-    const { readDashValue } = await import('../shared/forms/read-dash-value.ts');
-    const read = await readDashValue(words);
+    const { replaceDashWithStdin } = await import('../shared/forms/replace-dash-with-stdin.ts');
+    const read = await replaceDashWithStdin(words);
     command.processedArgs = [...read.slice(0, given.length - 1), read.slice(given.length - 1)];
   });
 }

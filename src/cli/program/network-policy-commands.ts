@@ -88,7 +88,7 @@ function addAclCommands(acl: Command): void {
 function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', description: string): Command {
   const kind = network.command(word).description(description);
   const lazyAction = (verb: 'delete' | 'list' | 'show') =>
-    lazyClusterAction(async () => (await load()).kinds[word][verb]);
+    lazyClusterAction(async () => (await load()).policyKinds[word][verb]);
   addNamespacedCommand(kind, 'list', 'list them in the namespace')
     .alias('ls')
     .addOption(outputOption())
@@ -96,7 +96,7 @@ function addKind(network: Command, word: 'acl' | 'address-set' | 'forward', desc
     .action(lazyAction('list'));
   addNamespacedCommand(kind, 'show <name>', 'print one as YAML').action(lazyAction('show'));
   addNamespacedCommand(kind, 'edit <name>', 'edit one in an editor, or from standard input').action(
-    lazyClusterAction(async () => (await load()).kinds[word].edit, maxTimeoutMs),
+    lazyClusterAction(async () => (await load()).policyKinds[word].edit, maxTimeoutMs),
   );
   addNamespacedCommand(kind, 'delete <name>', 'delete one').action(lazyAction('delete'));
   return kind;

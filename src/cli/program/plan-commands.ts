@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { planLevels } from '../../api/plan.ts';
+import { planSeverities } from '../../api/plan.ts';
 import { addNamespacedCommand, lazyClusterAction, listOption } from './flags.ts';
 
 // The timeout allows for the server's deadline of a minute, and for reading the files before that.
@@ -23,7 +23,7 @@ export function addPlanCommand(program: Command): void {
     .option('--repository <name>', 'apply and prune a directory as this GitRepository would')
     .addOption(
       new Option('--allow <level>', 'the most severe level that exits with 0')
-        .choices(planLevels.slice(0, -1))
+        .choices(planSeverities.slice(0, -1))
         .default('changes'),
     )
     .addOption(

@@ -29,11 +29,11 @@ export async function findSubresource(
 }
 
 /** Adapts the connection, so that the member's export and import code can run in this process. */
-export function asClient(connection: ClusterConnection): Client {
+export function toExportClient(connection: ClusterConnection): Client {
   return { ...connection, lasting: connection.signal };
 }
 
 /** Rethrows a taken name, or an instance or volume without a disk, as a usage error. */
-export function throwAsUsage(error: unknown): never {
+export function rethrowAsUsageError(error: unknown): never {
   throw isApiError(error, 'AlreadyExists', 'Conflict') ? new UsageError(error.message) : error;
 }

@@ -10,7 +10,7 @@ import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import {
   eventSchema,
@@ -68,7 +68,7 @@ export async function readObjects(
     ['metrics.txt', '/metrics'],
     ['server-version.json', '/version'],
   ] as const)
-    await sendContent(endpoint, { method: 'GET', path }, signal)
+    await sendStreamingRequest(endpoint, { method: 'GET', path }, signal)
       .then(async (answer) => gathered.files.set(file, await text(answer)))
       .catch(note(path));
 }

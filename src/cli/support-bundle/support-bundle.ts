@@ -14,7 +14,7 @@ import { withCluster } from '../shared/cluster-connection.ts';
 import { formatFindings } from '../doctor/finding.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { readObjects, type RawBundleContent } from './read-objects.ts';
-import { createScrub, formatScrubbed, scrubLog } from './scrub.ts';
+import { createRedactor, formatRedacted, redactLog } from './redact.ts';
 import { listFindings } from '../doctor/doctor.ts';
 
 const timeoutMs = 120_000;
@@ -50,11 +50,11 @@ export async function writeSupportBundle(
   if (findings !== undefined) files.set('doctor.txt', formatFindings(findings));
   // Metric names are Muster's own, so they are not scrubbed.
   gathered.kept.push(...(String(files.get('metrics.txt')).match(/^\w+/gm) ?? []));
-  const scrub = createScrub(gathered);
+  const scrub = createRedactor(gathered);
   const texts = [...files].map(
-    ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatScrubbed(one, scrub)] as const,
+    ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatRedacted(one, scrub)] as const,
   );
-  if (log !== undefined) texts.push(['musterd.log', scrubLog(log, scrub)]);
+  if (log !== undefined) texts.push(['musterd.log', redactLog(log, scrub)]);
   const named = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
   await writeFile(file, packTexts(named, nowMs), { mode: 0o600 });
   for (const problem of problems) console.error(`skipped: ${problem}`);

@@ -6,7 +6,7 @@ import { UsageError } from '../../base/usage-error.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, head?: Buffer) => Promise<void>;
 
-export interface Loopback extends Disposable {
+export interface LoopbackListener extends Disposable {
   readonly port: number;
   serve(handle: Handler): void;
 }
@@ -15,7 +15,7 @@ export interface Loopback extends Disposable {
  * Listens on 127.0.0.1 and ::1. Browsers try ::1 first for a localhost subdomain, and another user who listens there would
  * get the sign-in code.
  */
-export async function listenOnLoopback(wanted: number): Promise<Loopback> {
+export async function listenOnLoopback(wanted: number): Promise<LoopbackListener> {
   const first = await listen('127.0.0.1', wanted);
   if (first === undefined) throw new UsageError('this host has no address 127.0.0.1');
   const { port } = first.address() as AddressInfo; // the server listens on TCP

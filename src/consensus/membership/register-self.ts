@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { WritableStore } from '../store/writable-store.ts';
 import type { Peer } from './membership.ts';
 import { decodePeer, encodePeer, peersPrefix } from './peer-entry.ts';
@@ -31,7 +31,7 @@ export function registerSelf(options: RegisterSelfOptions): Registration {
   const registered = Promise.withResolvers<undefined>();
   const running = run(options, closing.signal, () => registered.resolve(undefined));
   return {
-    done: (signal) => orAborted(registered.promise, signal),
+    done: (signal) => raceWithAbort(registered.promise, signal),
     async close() {
       closing.abort(new Error('this member is shutting down'));
       await running;

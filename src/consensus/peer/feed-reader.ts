@@ -1,6 +1,6 @@
 import { ConsensusError } from '../consensus-error.ts';
 import { RevisionFeed } from '../store/leading/revision-feed.ts';
-import { History } from '../store/state/history.ts';
+import { RevisionHistory } from '../store/state/history.ts';
 import { KeySpace } from '../store/state/key-space.ts';
 import type { StoreState } from '../store/state/store-state.ts';
 import type { Frame } from './frame.ts';
@@ -58,7 +58,7 @@ export class FeedReader {
 
   #install(revision: number): void {
     if (this.#snapshot === undefined) return;
-    this.#state.install({ revision, keys: this.#snapshot, history: new History(revision) });
+    this.#state.install({ revision, keys: this.#snapshot, history: new RevisionHistory(revision) });
     this.#snapshot = undefined;
   }
 

@@ -17,7 +17,7 @@ export interface Upstream {
   readonly feed: RevisionFeed;
 }
 
-export interface HubOptions {
+export interface RelayHubOptions {
   readonly state: StoreState;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -43,12 +43,12 @@ const noPayload = new Uint8Array(0);
  * the change feed from its own state and forwards requests unchanged. It makes no decisions and never retries. When it
  * loses the leader, it keeps its connections to those members, so that a change of leader costs them no TLS handshake.
  */
-export class Hub {
-  readonly #options: HubOptions;
+export class RelayHub {
+  readonly #options: RelayHubOptions;
   readonly #downstream = new Map<PeerConnection, Downstream>();
   #cancelReport: (() => void) | undefined;
 
-  constructor(options: HubOptions) {
+  constructor(options: RelayHubOptions) {
     this.#options = options;
   }
 

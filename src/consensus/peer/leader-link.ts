@@ -8,7 +8,7 @@ import type { TlsMaterial } from '../link/pinned-tls.ts';
 import type { AssignedRoles } from '../membership/assigned-roles.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
-import type { CommitTarget, TargetHolder } from '../store/commit-target.ts';
+import type { CommitTarget, CommitTargetHolder } from '../store/commit-target.ts';
 import type { StoreState } from '../store/state/store-state.ts';
 import { announceLeave } from './announce-leave.ts';
 import { chooseCandidate, shuffle, type SearchDeps } from './choose-candidate.ts';
@@ -25,7 +25,7 @@ export interface LeaderLinkOptions extends SearchDeps {
   readonly tls: TlsMaterial;
   readonly peers: PeerDirectory;
   readonly state: StoreState;
-  readonly targets: TargetHolder;
+  readonly targets: CommitTargetHolder;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly timing: PeerTiming;

@@ -1,5 +1,5 @@
 import { ConsensusError } from '../consensus-error.ts';
-import type { TargetHolder } from '../store/commit-target.ts';
+import type { CommitTargetHolder } from '../store/commit-target.ts';
 import { RemoteCommitTarget } from './remote-commit-target.ts';
 
 /** Handles a member's report on the leader. Resolves with false if the report is out of date. */
@@ -10,11 +10,11 @@ export type MemberReportHandler = (member: string, report: unknown) => Promise<b
  * not stored, and not sent to every member.
  */
 export class LeaderReports {
-  readonly #targets: Pick<TargetHolder, 'current'>;
+  readonly #targets: Pick<CommitTargetHolder, 'current'>;
   readonly #memberName: string;
   #take: MemberReportHandler | undefined;
 
-  constructor(targets: Pick<TargetHolder, 'current'>, memberName: string) {
+  constructor(targets: Pick<CommitTargetHolder, 'current'>, memberName: string) {
     this.#targets = targets;
     this.#memberName = memberName;
   }

@@ -14,7 +14,7 @@ import type { StoreState } from '../store/state/store-state.ts';
 import { DirectFollowers } from './direct-followers.ts';
 import { BatchFrames, startStream } from './follower-stream.ts';
 import type { Frame, Header } from './frame.ts';
-import { Hub, type Upstream } from './hub.ts';
+import { RelayHub, type Upstream } from './hub.ts';
 import type { MemberReportHandler } from './leader-reports.ts';
 import { decodeTransaction, readCount } from './messages.ts';
 import { PeerConnection, type PeerTiming } from './peer-connection.ts';
@@ -91,7 +91,7 @@ class ServerOfPeers implements PeerServer {
   readonly #followers: DirectFollowers;
   /** Each member's current session, direct or through a hub (a relaying member). Earlier sessions may not commit. */
   readonly #sessions = new Map<string, string>();
-  readonly #hub: Hub;
+  readonly #hub: RelayHub;
   readonly #sockets = new Set<Socket>();
   readonly #frames = new BatchFrames();
 
@@ -101,7 +101,7 @@ class ServerOfPeers implements PeerServer {
     this.#secureContext = createMemberContext(options.tls);
     options.peers.subscribe(() => this.#dropNonMembers());
     this.#followers = new DirectFollowers(options);
-    this.#hub = new Hub({ state, clock, logger, upstream, frames: this.#frames, heardMs: this.heardMs });
+    this.#hub = new RelayHub({ state, clock, logger, upstream, frames: this.#frames, heardMs: this.heardMs });
   }
 
   accept(socket: Socket): void {

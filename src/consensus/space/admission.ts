@@ -6,7 +6,7 @@ export interface VoterSpace {
   readonly level: DiskLevel | undefined;
 }
 
-export interface Admission {
+export interface DiskSpaceAdmission {
   readonly level: DiskLevel;
   /** The members whose disks need more space before more writes are admitted. */
   readonly short: readonly string[];
@@ -19,7 +19,10 @@ export interface Admission {
  * itself, recovers when space is freed, and must not block the others. The leader writes first, so it hands over the
  * leadership while it still can.
  */
-export function evaluateAdmission(leader: VoterSpace, others: readonly VoterSpace[]): Admission {
+export function evaluateDiskSpaceAdmission(
+  leader: VoterSpace,
+  others: readonly VoterSpace[],
+): DiskSpaceAdmission {
   const own = leader.level ?? 'ok';
   const voters = [leader, ...others];
   const levels = voters.map(({ level }) => level ?? 'full').toSorted((a, b) => (isWorse(a, b) ? 1 : -1));

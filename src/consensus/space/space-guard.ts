@@ -4,7 +4,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { StoredEntry, Transaction } from '../store/store.ts';
-import { evaluateAdmission, type Admission } from './admission.ts';
+import { evaluateDiskSpaceAdmission, type DiskSpaceAdmission } from './admission.ts';
 import type { DiskGauge } from './disk-gauge.ts';
 import { describeDisk, isWorse, type DiskLevel } from './disk-level.ts';
 import { findDisallowedWrite, type LowSpaceWritablePrefixes } from './space-rules.ts';
@@ -25,7 +25,7 @@ export interface SpaceGuardOptions {
   readonly handOver: (to: string, signal: AbortSignal) => Promise<void>;
 }
 
-const roomy: Admission = { level: 'ok', short: [], successors: [] };
+const roomy: DiskSpaceAdmission = { level: 'ok', short: [], successors: [] };
 // Polls, because this guard is not notified when the voters change.
 const lookMs = 2_000;
 const lookLimitMs = 2_000;
@@ -124,7 +124,7 @@ export class SpaceGuard {
     if (successor !== undefined) await this.#handOver(successor);
   }
 
-  async #evaluate(): Promise<Admission> {
+  async #evaluate(): Promise<DiskSpaceAdmission> {
     const { self, gauge, levels, listVoters, clock, logger } = this.#options;
     const own = { name: self.name, level: gauge.report.level };
     using deadline = createDeadline(clock, lookLimitMs, 'listing the voters', this.#closing.signal);
@@ -132,13 +132,13 @@ export class SpaceGuard {
       const voters = await listVoters(deadline.signal);
       const known = levels();
       const others = voters.filter((name) => name !== self.name);
-      return evaluateAdmission(
+      return evaluateDiskSpaceAdmission(
         own,
         others.map((name) => ({ name, level: known.get(name) })),
       );
     } catch (error) {
       logger.debug({ cause: describeError(error) }, 'the voters could not be listed');
-      return evaluateAdmission(own, []);
+      return evaluateDiskSpaceAdmission(own, []);
     }
   }
 

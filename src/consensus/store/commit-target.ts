@@ -17,7 +17,7 @@ export interface CommitTarget {
 }
 
 /** Holds the current commit target, and lets callers wait for one. */
-export class TargetHolder {
+export class CommitTargetHolder {
   readonly #clock: Clock;
   /** The leaders that this member has known and lost since it started. */
   readonly formerLeaders = new Set<string>();
@@ -112,7 +112,7 @@ function noLeader(signal: AbortSignal, cause: unknown): ConsensusError {
 }
 
 /** Derives the leader from the commit target, so that the two cannot disagree. */
-export function createLeadershipView(targets: TargetHolder): LeadershipView {
+export function createLeadershipView(targets: CommitTargetHolder): LeadershipView {
   return {
     get leadingTerm() {
       const target = targets.current;

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { ConsensusError, isConsensusError } from '../consensus-error.ts';
-import type { CommitTarget, TargetHolder } from './commit-target.ts';
+import type { CommitTarget, CommitTargetHolder } from './commit-target.ts';
 import type { StoreState } from './state/store-state.ts';
 import type {
   CommitResult,
@@ -23,7 +23,7 @@ import type { WritableStore } from './writable-store.ts';
 export interface ReplicatedStoreOptions {
   readonly clock: Clock;
   readonly state: StoreState;
-  readonly targets: TargetHolder;
+  readonly targets: CommitTargetHolder;
   readonly leadership: LeadershipView;
   readonly transactionIds: TransactionIds;
   readonly readStatistics: () => StoreStatistics;
@@ -123,7 +123,7 @@ export class ReplicatedStore implements WritableStore {
 
   async readBarrier(signal: AbortSignal): Promise<void> {
     try {
-      await orAborted(this.#barrier.join(), signal);
+      await raceWithAbort(this.#barrier.join(), signal);
     } catch (cause) {
       if (!signal.aborted) throw cause;
       throw new ConsensusError('Timeout', 'waiting for a read point', { cause });

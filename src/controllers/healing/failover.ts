@@ -3,7 +3,7 @@ import { findUnreachableSince, evaluateFailover } from '../../reconcilers/cluste
 import { ownKeys } from '../../runtime/key-stream.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 import { runFailover, type RunFailoverDeps } from './take-over.ts';
 
 // Polled, because neither an unreachable cluster nor an aging replica causes an event.
@@ -13,7 +13,7 @@ const deadlineMs = 600_000;
 
 /** Takes over the standby namespaces of a linked cluster that has become unreachable, after fencing its hosts. */
 export function createFailoverController(
-  { informers, indexes, references }: World,
+  { informers, indexes, references }: ClusterView,
   tools: ControllerTools & RunFailoverDeps,
 ): Controller {
   const { clock, clusterApi } = tools;

@@ -11,7 +11,7 @@ import { periodicKeys } from '../../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from '../controller.ts';
 import { memberSilenceThresholdMs } from '../views/database-view.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange } from '../views/wakers.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 import type { FenceAgents } from './fence-agents.ts';
 
 const tryEveryMs = 10 * 60_000;
@@ -19,7 +19,7 @@ const tryEveryMs = 10 * 60_000;
 const probesMs = 25_000;
 
 export function createFenceDeviceController(
-  { informers, database }: World,
+  { informers, database }: ClusterView,
   { readPower }: FenceAgents,
   tools: ControllerTools,
 ): Controller {

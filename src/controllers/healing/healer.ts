@@ -28,7 +28,7 @@ import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 import type { PowerFencer } from './power-fencer.ts';
 import { bootsBefore, isWithinBootDelay, type GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
@@ -47,7 +47,7 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly listHealed: () => readonly Instance[];
   readonly bootOf: GetBootSettings;
   readonly findPlace: FindPlacement;
-  readonly assumed: Pick<World['assumed'], 'assume' | 'forget'>;
+  readonly assumed: Pick<ClusterView['assumed'], 'assume' | 'forget'>;
   readonly powerCuts: PowerFencer;
 }
 

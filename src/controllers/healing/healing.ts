@@ -14,7 +14,7 @@ import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import { enqueueOnChange } from '../views/wakers.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 import type { FenceAgents } from './fence-agents.ts';
 import { Healer, type HealerDeps } from './healer.ts';
 import { createPowerFencer } from './power-fencer.ts';
@@ -28,14 +28,14 @@ const quietMs = 50;
 
 /** Reconciles one member at a time, so that each pass counts the healings that earlier passes have started. */
 export function createHealingController(
-  world: World,
+  clusterView: ClusterView,
   agents: FenceAgents,
   tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
-  const { clusters, instances, members, snapshots } = world.informers;
+  const { clusters, instances, members, snapshots } = clusterView.informers;
   const { clock } = tools;
   const over = new AbortController();
-  const view = viewWorld(world, tools);
+  const view = viewWorld(clusterView, tools);
   const powerCuts = createPowerFencer({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
   const healer = new Healer({ ...tools, ...view, powerCuts });
   const memberOf = (object: { status?: { member?: string | undefined } | undefined } | undefined) =>
@@ -67,11 +67,11 @@ function isConcerned(instance: Instance | undefined): instance is Instance {
 }
 
 function viewWorld(
-  world: World,
+  clusterView: ClusterView,
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
-  const { informers, indexes, assumed, database, findPlace, ledger } = world;
-  const { bootOf, evaluateHealable } = gatherHealingInputs(world, clock);
+  const { informers, indexes, assumed, database, findPlace, ledger } = clusterView;
+  const { bootOf, evaluateHealable } = gatherHealingInputs(clusterView, clock);
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {

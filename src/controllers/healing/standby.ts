@@ -22,7 +22,7 @@ import { createKeyedController } from '../keyed-controller.ts';
 import { listVolumesCopiedOnMove, listLocalVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 import { findAllowedGroups } from '../views/place-finder.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
@@ -31,8 +31,8 @@ type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 const recheckMs = 5_000;
 
 /** Requests standby copies when they are due, with Snapshots that exist until they have been fetched. */
-export function createStandbyController(world: World, tools: Tools): Controller {
-  const { informers } = world;
+export function createStandbyController(clusterView: ClusterView, tools: Tools): Controller {
+  const { informers } = clusterView;
   const keys = mergeKeys(
     ownKeys(informers.instances, ({ before, after }) => isConcerned(after ?? before)),
     relatedKeys(informers.snapshots, ({ after }) =>
@@ -47,10 +47,16 @@ export function createStandbyController(world: World, tools: Tools): Controller 
       const stored = informers.instances.get(key);
       const written =
         isConcerned(stored) && !isDeleting(stored.metadata)
-          ? await reconcileStatus(world, tools, stored, signal)
+          ? await reconcileStatus(clusterView, tools, stored, signal)
           : undefined;
-      const wanted = written === undefined ? [] : buildSnapshots(world, written, tools.clock.now());
-      await reconcileSnapshots(tools, written, wanted, world.indexes.snapshotsByStandby.of(key), signal);
+      const wanted = written === undefined ? [] : buildSnapshots(clusterView, written, tools.clock.now());
+      await reconcileSnapshots(
+        tools,
+        written,
+        wanted,
+        clusterView.indexes.snapshotsByStandby.of(key),
+        signal,
+      );
       return isConcerned(written) ? { recheckMs: findRecheckMs(written, tools.clock.now()) } : undefined;
     },
   });
@@ -68,7 +74,7 @@ function isConcerned(instance: Instance | undefined): instance is Instance {
 }
 
 export function gatherStandbyFacts(
-  { informers, findPlace, references }: World,
+  { informers, findPlace, references }: ClusterView,
   instance: Instance,
   nowMs: number,
 ): StandbyFacts {
@@ -96,13 +102,13 @@ export function gatherStandbyFacts(
 }
 
 async function reconcileStatus(
-  world: World,
+  clusterView: ClusterView,
   { clock, clusterApi, events }: Tools,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<Instance> {
   const nowMs = clock.now();
-  const facts = gatherStandbyFacts(world, stored, nowMs);
+  const facts = gatherStandbyFacts(clusterView, stored, nowMs);
   const { standby, problem } = planStandby(stored, facts);
   const status = { ...structuredClone(stored.status), standby };
   const draft = { ...stored, status };
@@ -145,7 +151,7 @@ async function reconcileSnapshots(
   }
 }
 
-function buildSnapshots({ informers }: World, instance: Instance, nowMs: number): readonly Snapshot[] {
+function buildSnapshots({ informers }: ClusterView, instance: Instance, nowMs: number): readonly Snapshot[] {
   const next = instance.status?.standby?.next;
   if (next === undefined) return [];
   const { name: owner, namespace = 'default' } = instance.metadata;

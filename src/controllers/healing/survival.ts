@@ -13,7 +13,7 @@ import { commitDraft } from '../commit-draft.ts';
 import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import { listWorkloads, gatherHealingInputs } from '../views/failure-view.ts';
-import type { World } from '../views/world.ts';
+import type { ClusterView } from '../views/cluster-view.ts';
 
 type Subject = Workload['object'];
 
@@ -24,10 +24,10 @@ const minQuietMs = 1_000;
 const resyncMs = 60_000;
 
 /** Reports the condition `Survivable`. One pass covers all workloads, because they compete for the same spare capacity. */
-export function createSurvivalController(world: World, tools: ControllerTools): Controller {
-  const { informers } = world;
+export function createSurvivalController(clusterView: ClusterView, tools: ControllerTools): Controller {
+  const { informers } = clusterView;
   const { clock } = tools;
-  const deps = gatherHealingInputs(world, clock);
+  const deps = gatherHealingInputs(clusterView, clock);
   const last = { hasSubjects: false, tookMs: 0 };
 
   async function handle(_key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
@@ -35,7 +35,7 @@ export function createSurvivalController(world: World, tools: ControllerTools): 
     const subjects = [...informers.instances.list(), ...informers.instanceSets.list()].filter(isConcerned);
     last.hasSubjects = subjects.length > 0;
     if (!last.hasSubjects) return undefined;
-    const verdicts = await evaluateSurvival(listWorkloads(world), deps, () => clock.sleep(1, signal));
+    const verdicts = await evaluateSurvival(listWorkloads(clusterView), deps, () => clock.sleep(1, signal));
     last.tookMs = clock.monotonicMs() - startMs;
     const byObject = new Map([...verdicts].map(([{ object }, verdict]) => [object, verdict]));
     for (const subject of subjects) await report(tools, subject, byObject.get(subject), signal);

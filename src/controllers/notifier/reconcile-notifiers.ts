@@ -1,7 +1,7 @@
 import { events, type Event } from '../../api/builtin.ts';
 import { notifiers } from '../../api/generated/resources.ts';
 import type { Logger } from '../../base/logger.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { isSelected } from '../../reconcilers/notifier/select-events.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -51,7 +51,7 @@ export async function reconcileNotifiers(
       return undefined;
     }
     const cache = followEvents();
-    await orAborted(cache.synced, until);
+    await raceWithAbort(cache.synced, until);
     const generation = `${stored.metadata.uid ?? ''} ${stored.metadata.generation ?? 0}`;
     const known = paces.get(name);
     const pace =

@@ -13,7 +13,7 @@ import { createAuthorityReader } from './authority.ts';
 import { reconcileDeployment } from './reconcile-deployment.ts';
 import { reconcileNetworks } from './reconcile-networks.ts';
 import type { OvnControllerContext } from './ovn-controller-context.ts';
-import { liveMoveTargetOf } from './read-world.ts';
+import { liveMoveTargetOf } from './read-inputs.ts';
 import { pickEffectiveForwardFields } from '../../api/policy/draining.ts';
 
 export interface OvnControllerDeps {

@@ -26,7 +26,7 @@ import { commitDraft } from '../commit-draft.ts';
 import { removeStaleChassis, writeRows } from './northbound.ts';
 import type { OvnControllerContext } from './ovn-controller-context.ts';
 import { connectToLeader, type OvsdbConnection } from './ovsdb-connection.ts';
-import { readOvnInputs } from './read-world.ts';
+import { readOvnInputs } from './read-inputs.ts';
 import { acknowledgeForwards, listUnacknowledged, incrementNbCfg } from './acknowledge-forwards.ts';
 
 const connectMs = 3_000;

@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { buildCapture } from '../../api/capture/build-capture.ts';
-import { withoutVolumes } from '../../api/capture/consistency.ts';
-import { hasVolumes } from '../../api/capture/with-volumes.ts';
+import { withoutVolumeSnapshots } from '../../api/capture/consistency.ts';
+import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
@@ -154,8 +154,8 @@ async function fetchOne(
     (await create(capture).catch((error: unknown) => {
       // A cluster below feature level 6 takes the Snapshots of the volumes only as separate ones.
       const isRefused = error instanceof Error && isApiError(error.cause, 'Forbidden', 'Invalid');
-      if (!isRefused || !hasVolumes(original)) throw error;
-      return create(withoutVolumes(capture));
+      if (!isRefused || !includesVolumeSnapshots(original)) throw error;
+      return create(withoutVolumeSnapshots(capture));
     }));
   return evaluateFetched(context, original, found);
 }

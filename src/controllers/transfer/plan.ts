@@ -16,7 +16,7 @@ import { listDiskCopyPairs, TransferRefused, type TransferContext, type Phase } 
 const maxVolumes = 100;
 
 /** Finds the disks to transfer, and refuses a transfer that cannot succeed before anything is written. */
-export const plan: Phase = async (context) => {
+export const planTransferPhase: Phase = async (context) => {
   const { spec, status, source, target } = context;
   Object.assign(status, await requireReplicaModes(context));
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);

@@ -49,7 +49,7 @@ import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 const carriedAnnotation = 'muster.dev/carried';
 
 /** Creates each copy with `spec.hold` and an empty disk, so that references, placement and quota are settled first. */
-export const prepare: Phase = async (context) => {
+export const createCopiesPhase: Phase = async (context) => {
   const { spec, status, target } = context;
   await requireSameStandby(context);
   const waits: (PhaseWait | undefined)[] = [];

@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { combineCaptures } from '../../api/capture/consistency.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
-import { findDueMs, parseSchedule } from '../../api/formats/schedule.ts';
+import { findScheduledTimeMs, parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Replicator, ReplicatorStatus } from '../../api/generated/replicator.ts';
 import { replicators as resource } from '../../api/generated/resources.ts';
@@ -125,9 +125,9 @@ function readTimes(
   if (known?.schedule === schedule && nowMs < (known.nextMs ?? Infinity)) return known;
   if (schedule === '') return { schedule, nextMs: undefined, earlierDueMs: undefined };
   const isDue = parseSchedule(schedule, metadata.uid ?? '');
-  const lastMs = findDueMs(isDue, nowMs, -1);
-  const earlierDueMs = lastMs === undefined ? undefined : findDueMs(isDue, lastMs - 1, -1);
-  const found = { schedule, nextMs: findDueMs(isDue, nowMs, 1), earlierDueMs };
+  const lastMs = findScheduledTimeMs(isDue, nowMs, -1);
+  const earlierDueMs = lastMs === undefined ? undefined : findScheduledTimeMs(isDue, lastMs - 1, -1);
+  const found = { schedule, nextMs: findScheduledTimeMs(isDue, nowMs, 1), earlierDueMs };
   times.set(key, found);
   return found;
 }

@@ -35,8 +35,8 @@ import {
   type PhaseName,
   type PhaseWait,
 } from './transfer-context.ts';
-import { plan } from './plan.ts';
-import { prepare } from './prepare.ts';
+import { planTransferPhase } from './plan.ts';
+import { createCopiesPhase } from './prepare.ts';
 import { TransferEndpoint, type TransferClients } from './side.ts';
 
 export interface TransferTools extends ControllerTools {
@@ -45,8 +45,8 @@ export interface TransferTools extends ControllerTools {
 }
 
 const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
-  Pending: plan,
-  Preparing: prepare,
+  Pending: planTransferPhase,
+  Preparing: createCopiesPhase,
   Copying: fetchDisks,
   Applying: restoreCopiesPhase,
   Snapshots: fetchSourceSnapshots,

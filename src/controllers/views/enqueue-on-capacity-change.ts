@@ -7,14 +7,14 @@ import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { debouncedKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { affectsDependents, hasSpecChanged } from '../../runtime/what-changed.ts';
 import { hasReservationChanged, isRelevantMemberChange, waitsForCapacity } from './bookkeeping.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 
 // This debounce is shorter than that of the other triggers, which queue instances in no particular order. The instance
 // that is queued first is placed first.
 const quietMs = 40;
 
 /** Keys of the instances that wait for capacity, in placement order, whenever capacity may have changed. */
-export function enqueueOnCapacityChange({ informers, listWaiting }: World, clock: Clock): KeyStream {
+export function enqueueOnCapacityChange({ informers, listWaiting }: ClusterView, clock: Clock): KeyStream {
   const on = <T extends KubernetesObject>(
     source: Informer<T>,
     when: (change: InformerChange<T>) => boolean,

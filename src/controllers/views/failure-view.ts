@@ -21,11 +21,11 @@ import { poolsOf, volumesOf } from '../../reconcilers/instance/devices.ts';
 import { plannedVolumeReservations } from './carried-volumes.ts';
 import { createBootOrderLookups } from './maintenance-view.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 
 /** The inputs for healing, and for predicting it. */
-export function gatherHealingInputs(world: World, clock: Clock): FailureDeps {
-  const { findPlace, indexes, informers, ledger, references } = world;
+export function gatherHealingInputs(clusterView: ClusterView, clock: Clock): FailureDeps {
+  const { findPlace, indexes, informers, ledger, references } = clusterView;
   const { cephClusters, cephDisks, clusters, images, instances, members, storagePools } = informers;
   const usesCeph = (instance: Instance): boolean => {
     const devices = references.devicesOf(instance);
@@ -35,12 +35,12 @@ export function gatherHealingInputs(world: World, clock: Clock): FailureDeps {
       .some(usesManagedCeph);
   };
   return {
-    ...createBootOrderLookups(world),
+    ...createBootOrderLookups(clusterView),
     findPlace,
     listMembers: () => members.list(),
     instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
     evaluateHealable: (instance) => {
-      const facts = () => gatherFacts(world, instance, clock.now());
+      const facts = () => gatherFacts(clusterView, instance, clock.now());
       return wantsHealing(instance) ? evaluateHealable(instance, facts()) : undefined;
     },
     requiresFencing: () => healingSettings(clusters.get(clusterName)).requireFencing,
@@ -59,14 +59,18 @@ export function gatherHealingInputs(world: World, clock: Clock): FailureDeps {
       }
       return ledger.reassigning((reassign) =>
         ask((instance, member) =>
-          reassign(keyOf(instance), member, plannedVolumeReservations([[keyOf(instance), member]], world)),
+          reassign(
+            keyOf(instance),
+            member,
+            plannedVolumeReservations([[keyOf(instance), member]], clusterView),
+          ),
         ),
       );
     },
   };
 }
 
-export function listWorkloads({ indexes, informers }: World): readonly Workload[] {
+export function listWorkloads({ indexes, informers }: ClusterView): readonly Workload[] {
   const isLasting = ({ metadata }: Workload['object']): boolean => !isDeleting(metadata);
   const declares = (one: Workload['object']): boolean => one.spec.mustSurvive !== undefined && isLasting(one);
   return [
@@ -91,7 +95,7 @@ function asOffline(member: Member, nowMs: number): Member {
 }
 
 function gatherFacts(
-  { informers, indexes, references }: World,
+  { informers, indexes, references }: ClusterView,
   instance: Instance,
   nowMs: number,
 ): HealableFacts {

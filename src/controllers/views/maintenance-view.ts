@@ -6,7 +6,7 @@ import {
   readReportedProblem,
 } from '../../api/instance/start-blocker.ts';
 import { clusterName } from '../../api/names.ts';
-import { demandOf, readBytes } from '../../api/placement/demand.ts';
+import { resourceDemandOf, readBytes } from '../../api/placement/demand.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -15,14 +15,14 @@ import type { InformerChange } from '../../runtime/informer.ts';
 import { listVolumesCopiedOnMove } from './carried-volumes.ts';
 import { listSharedVolumes } from './shared-storage.ts';
 import { listStrandedVolumes } from './stranded-volumes.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 import type { GetBootSettings } from '../../api/instance/boot-sequence.ts';
 import { type FindDependency, withDependencyBootPriority } from '../../api/instance/dependencies.ts';
 
 /** The inputs for planning evacuations, restores and rebalancing. */
-export function gatherMaintenanceInputs(world: World, clock: Clock): RebalanceDeps {
-  const { informers, indexes, ledger, references, findPlace } = world;
+export function gatherMaintenanceInputs(clusterView: ClusterView, clock: Clock): RebalanceDeps {
+  const { informers, indexes, ledger, references, findPlace } = clusterView;
   const { clusters, instances, members, profiles } = informers;
   return {
     findPlace,
@@ -36,19 +36,21 @@ export function gatherMaintenanceInputs(world: World, clock: Clock): RebalanceDe
     forwardsIn: (namespace) =>
       informers.forwards.list().filter(({ metadata }) => metadata.namespace === namespace),
     devicesOf: (instance) => references.expand(instance).devices,
-    ...createBootOrderLookups(world),
+    ...createBootOrderLookups(clusterView),
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
     reservedBy: (instance) =>
-      demandOf(
+      resourceDemandOf(
         references.expand(instance),
         totalMemoryBytes(informers.members.get(instance.status?.member ?? '')),
       ),
     copiedBytesOf: (instance) =>
       listVolumesCopiedOnMove(instance, { informers, references }).reduce(
         (sum, { spec }) => sum + readBytes(spec.size),
-        instance.status?.sharedPool === undefined ? demandOf(references.expand(instance)).diskBytes : 0,
+        instance.status?.sharedPool === undefined
+          ? resourceDemandOf(references.expand(instance)).diskBytes
+          : 0,
       ),
     listShared: (instance) => listSharedVolumes(informers, instance, references.devicesOf(instance)),
     movesLive: (instance) => references.expand(instance).migration?.stateful === true,
@@ -57,7 +59,7 @@ export function gatherMaintenanceInputs(world: World, clock: Clock): RebalanceDe
   };
 }
 
-export function createBootOrderLookups({ indexes, informers, references }: World): {
+export function createBootOrderLookups({ indexes, informers, references }: ClusterView): {
   readonly bootOf: GetBootSettings;
   readonly findDependency: FindDependency;
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;

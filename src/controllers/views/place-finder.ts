@@ -3,7 +3,7 @@ import { storageVolumes as volumeResource } from '../../api/generated/resources.
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findHostAccess } from '../../api/instance/host-access.ts';
 import { clusterName, restrictionName } from '../../api/names.ts';
-import { demandOf } from '../../api/placement/demand.ts';
+import { resourceDemandOf } from '../../api/placement/demand.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
@@ -68,7 +68,7 @@ export function createPlacementFinder(sources: Sources, compile: CompileExpressi
       desired.reason === 'new' || (desired.reason === 'healing' && desired.hasCopies !== true)
         ? []
         : listVolumesCopiedOnMove(instance, sources);
-    const demand = demandOf(expanded);
+    const demand = resourceDemandOf(expanded);
     const isPoolShared = findSharedPool(informers, demand.pool) !== undefined;
     return placeInstance(instance, desired, {
       ledger,

@@ -2,10 +2,10 @@ import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-m
 import { cephName, listCephDisksAndMonitorsOn } from '../../api/storage/ceph.ts';
 import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
 import { memberSilenceThresholdMs, type DatabaseView } from './database-view.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 
 /** The inputs for deciding on a member's removal. */
-export function gatherMemberRemovalInputs({ informers, database, ledger }: World): RemovalFacts {
+export function gatherMemberRemovalInputs({ informers, database, ledger }: ClusterView): RemovalFacts {
   const { cephClusters, cephDisks, members, images, storagePools, storageVolumes } = informers;
   return {
     instancesOn: (member) => ledger.keysOn(member),

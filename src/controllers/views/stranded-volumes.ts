@@ -10,9 +10,9 @@ import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { StrandedVolume } from '../../reconcilers/maintenance/plan.ts';
 import { findSharedPool } from './shared-storage.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 
-type Sources = Pick<World, 'informers' | 'references'>;
+type Sources = Pick<ClusterView, 'informers' | 'references'>;
 
 /** Returns the first volume by name of each instance that has no member and needs volumes on this one. */
 export function listStrandedVolumes(sources: Sources, member: string): readonly StrandedVolume[] {

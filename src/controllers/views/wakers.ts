@@ -9,7 +9,7 @@ import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { debouncedKeys, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
-import type { World } from './world.ts';
+import type { ClusterView } from './cluster-view.ts';
 
 // The debounce delay: long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be
 // noticed.
@@ -58,7 +58,7 @@ export function enqueueOnChange<S extends KubernetesObject, T extends Kubernetes
 
 /** Keys of the objects of a kind that a changed instance refers to, or did before. Some kinds have one object per instance. */
 export function enqueueReferencedObjects<T extends KubernetesObject>(
-  { informers: { instances }, ledger, references }: Pick<World, 'informers' | 'ledger' | 'references'>,
+  { informers: { instances }, ledger, references }: Pick<ClusterView, 'informers' | 'ledger' | 'references'>,
   resource: Resource<T>,
   clock: Clock,
 ): KeyStream {
@@ -75,7 +75,7 @@ export function enqueueReferencedObjects<T extends KubernetesObject>(
  * Returns how long instance changes are batched before a recount. Counting takes longer with more instances, so the window
  * grows too, to 5 s at 50,000. That keeps its share of the leader's time constant.
  */
-export function recountDebounceMs({ instanceCount }: World['ledger']): number {
+export function recountDebounceMs({ instanceCount }: ClusterView['ledger']): number {
   return debounceMs + Math.floor(instanceCount / 10);
 }
 
@@ -84,7 +84,7 @@ export function recountDebounceMs({ instanceCount }: World['ledger']): number {
  * instances share is recounted only every few seconds, because each count reads all of them and causes a write.
  */
 export function enqueueOnUsedByChange<T extends KubernetesObject>(
-  { informers: { instances }, references }: Pick<World, 'informers' | 'references'>,
+  { informers: { instances }, references }: Pick<ClusterView, 'informers' | 'references'>,
   resource: Resource<T>,
   clock: Clock,
 ): KeyStream {

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { ServerResponse } from 'node:http';
 import { apiError } from '../../api/api-error.ts';
 import { backupHeader, backupPath } from '../../api/cluster/backup.ts';
-import { commonHeaders } from '../../apiserver/http/answer.ts';
+import { commonHeaders } from '../../apiserver/http/response.ts';
 import { sendHead, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 
 const deadlineMs = 10_000;
 
@@ -11,7 +11,8 @@ export async function readDataDirFreeBytes(
 ): Promise<number> {
   const until = AbortSignal.any([signal, AbortSignal.timeout(deadlineMs)]);
   const metrics =
-    endpoint && (await text(await sendContent(endpoint, { method: 'GET', path: '/metrics' }, until)));
+    endpoint &&
+    (await text(await sendStreamingRequest(endpoint, { method: 'GET', path: '/metrics' }, until)));
   const [, bytes] = /^muster_store_disk_free_bytes\S* (\S+)$/m.exec(metrics ?? '') ?? [];
   if (bytes === undefined) throw new Error('the member does not report its free space');
   return Number(bytes);

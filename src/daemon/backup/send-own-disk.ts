@@ -15,7 +15,7 @@ import { Repository } from '../../backup/restic/repository.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import type { Host } from '../../hostagent/host.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -57,7 +57,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
         host.places.restic,
         deadline.signal,
       );
-      const { label, repository } = await orAborted(reaching, deadline.signal).catch((error: unknown) => {
+      const { label, repository } = await raceWithAbort(reaching, deadline.signal).catch((error: unknown) => {
         logger.info(
           { reason: describeError(error) },
           "the schedule's member relays this member's disks to the backup",

@@ -8,7 +8,7 @@ import type { DataDir } from '../../membership/files/data-dir.ts';
 import { writeMember } from '../../membership/files/write-member.ts';
 import { createAuthority, signMemberCertificate } from '../../membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../membership/pki/keys.ts';
-import { report } from '../report.ts';
+import { printProgress } from '../print-progress.ts';
 import { listenFlagsToConfig, prepareMember, type PrepareFlags } from './prepare.ts';
 
 export interface InitFlags extends PrepareFlags {
@@ -48,6 +48,6 @@ async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<vo
     ...(poolSpec === undefined ? {} : { poolSpec }),
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
-  report(`created cluster ${clusterId} with the member ${name} in ${dataDir.root}`);
-  report(`kubectl --kubeconfig ${dataDir.adminKubeconfig} reaches it once it runs`);
+  printProgress(`created cluster ${clusterId} with the member ${name} in ${dataDir.root}`);
+  printProgress(`kubectl --kubeconfig ${dataDir.adminKubeconfig} reaches it once it runs`);
 }

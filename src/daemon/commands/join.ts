@@ -14,7 +14,7 @@ import { removeMember, writeMember } from '../../membership/files/write-member.t
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
-import { report } from '../report.ts';
+import { printProgress } from '../print-progress.ts';
 import { listenFlagsToConfig, prepareMember, type PrepareFlags } from './prepare.ts';
 
 export interface JoinFlags extends PrepareFlags {
@@ -60,7 +60,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     const keyPem = await ensureKey(dataDir);
     const release = { version: readVersion(), featureLevels: readFeatureLevels() };
     const { clusterId, id, authority, exchange, certPem, peers } = await joinCluster(
-      { token, address, keyPem, ...release, memberConfig, clock: systemClock, report },
+      { token, address, keyPem, ...release, memberConfig, clock: systemClock, report: printProgress },
       stop.signal,
     );
     const name = token.serverName;
@@ -68,7 +68,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     const config = { clusterId, id, name, address, ...listenFlagsToConfig(flags) };
     const made = { config, authority, member: { certPem, keyPem } };
     await writeMember(dataDir, exchange === undefined ? made : { ...made, exchange }, systemClock);
-    report(`joined cluster ${clusterId} as ${name}`);
+    printProgress(`joined cluster ${clusterId} as ${name}`);
   } finally {
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
   }

@@ -12,7 +12,7 @@ import { queryMembership } from '../../membership/validity/query-membership.ts';
 import { MemberRemovedError } from '../../membership/validity/member-removed-error.ts';
 import { decideStart } from '../../membership/validity/evaluate-membership.ts';
 import { openHost } from '../open-host.ts';
-import { report } from '../report.ts';
+import { printProgress } from '../print-progress.ts';
 import { withStoppedMember, type StoppedMember } from './cluster/stopped-member.ts';
 
 export interface ResetFlags {
@@ -48,9 +48,9 @@ export async function resetMember(flags: ResetFlags & { readonly yes?: true }): 
     if (flags.yes !== true) {
       throw new OperatorError(`this would remove ${what}; ${consequence}. Pass --yes to confirm`);
     }
-    report(`removing ${what}; ${consequence}`);
+    printProgress(`removing ${what}; ${consequence}`);
     await reset(dataDir, { ...flags, mayRemoveInstances: true, logger });
-    report('this host is clean');
+    printProgress('this host is clean');
   });
 }
 

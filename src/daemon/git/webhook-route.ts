@@ -6,7 +6,7 @@ import { syncRequestAnnotation, webhookPath } from '../../api/cluster/git.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import type { ObjectName } from '../../api/resource.ts';
-import { textResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { textResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import { headerOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';

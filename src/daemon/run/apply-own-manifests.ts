@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { manifestFieldManager } from '../../manifests/apply-manifest.ts';
-import { reportFindings, type Findings } from '../../manifests/problems-condition.ts';
+import { reportFindings, type ManifestFindings } from '../../manifests/problems-condition.ts';
 import { reconcileManifests, type ManifestsDeps } from '../../manifests/reconcile-manifests.ts';
 import type { ManifestSource } from '../../manifests/sync-directory.ts';
 import { editOwnStatus } from '../../membership/edit-own-status.ts';
@@ -49,10 +49,10 @@ function createPublisher(
   clusterApi: ClusterApi,
   name: string,
   clock: Clock,
-): (source: string, findings: Findings, signal: AbortSignal) => Promise<void> {
-  const bySource = new Map<string, Findings>();
+): (source: string, findings: ManifestFindings, signal: AbortSignal) => Promise<void> {
+  const bySource = new Map<string, ManifestFindings>();
   const serially = oneAtATime();
-  let published: Findings | undefined;
+  let published: ManifestFindings | undefined;
   return (source, findings, signal) =>
     serially(async () => {
       const all = [...bySource.set(source, findings).values()];

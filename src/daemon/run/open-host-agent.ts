@@ -32,7 +32,7 @@ import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../r
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
-import { fetchContent } from '../../hostagent/image/fetch-content.ts';
+import { fetchContentFromMember } from '../../hostagent/image/fetch-content.ts';
 import { getFromLinkedCluster, linkEndpoint } from '../../runtime/link-connection.ts';
 import { awaitWithAbortGracePeriod } from '../../runtime/await-with-abort-grace-period.ts';
 import { createEventRecorder, eventDelayMs, type EventRecorder } from '../../runtime/record-event.ts';
@@ -314,7 +314,7 @@ async function runAgent(
         ...(scope === undefined ? {} : { scope }),
       }),
     fetchContent: (member, name, fromBytes, until) =>
-      fetchContent(
+      fetchContentFromMember(
         { endpoint: findEndpoint({ endpoint, peers }, member), resource: images, name, fromBytes, clock },
         until,
       ),

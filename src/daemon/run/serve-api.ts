@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import { replicators } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { createApiServer, type ApiServer } from '../../apiserver/api-server.ts';
-import { createLinks } from '../../apiserver/authn/links.ts';
+import { createClusterLinkCache } from '../../apiserver/authn/links.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { describeDisk, type DiskReport } from '../../consensus/space/disk-level.ts';
@@ -74,7 +74,7 @@ export async function serveApi(
     resolveNames: (addresses: readonly string[]) => createNameResolver(clock)(addresses),
   };
   const checkRelease = createReleaseCheck(store, { version, featureLevels });
-  const links = createLinks(store);
+  const links = createClusterLinkCache(store);
   const linkProxy = starting.use(createLinkProxy(links, clock));
   const diskSender = createOwnDiskSender({
     ...hostAgent.serving,

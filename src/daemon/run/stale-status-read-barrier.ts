@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 
 /** Blocks reads of instances until the host agent has checked their stored status, which may predate a reboot. */
 export interface StaleStatusReadBarrier {
@@ -27,7 +27,7 @@ export function createStaleStatusReadBarrier(clock: Clock): StaleStatusReadBarri
       firstRequestMs ??= clock.monotonicMs();
       if (isOpen || clock.monotonicMs() - firstRequestMs >= giveUpMs) return;
       using deadline = createDeadline(clock, requestMs, 'waiting for the host agent', signal);
-      await orAborted(opened.promise, deadline.signal).catch(() => {
+      await raceWithAbort(opened.promise, deadline.signal).catch(() => {
         const message = 'this member has just started and is checking which instances run; retry shortly';
         throw apiError('ServiceUnavailable', message, { retryAfterSeconds: 1 });
       });

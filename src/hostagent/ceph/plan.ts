@@ -2,7 +2,7 @@ import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { defaultCephReplicas, findCephDiskShortage, isMajority } from '../../api/storage/ceph.ts';
-import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
+import { fileSystemName, summarizeCephState, type CephState, type OsdMap } from './read-report.ts';
 
 /** The arguments of one `ceph` command. */
 export type CephCommandArgs = readonly string[];
@@ -146,7 +146,7 @@ export function listLeavingOsds(disks: readonly CephDisk[], { osds }: OsdMap): r
 }
 
 function planMonitors({ status }: CephCluster, state: CephState): readonly CephCommandArgs[] {
-  const { monitors, quorum } = summarize(state);
+  const { monitors, quorum } = summarizeCephState(state);
   const seated = new Set(status?.monitors?.map(({ name }) => name));
   const unwanted = monitors.filter((name) => !seated.has(name));
   // A monitor is removed only if a quorum remains, because the list in the status may come from a backup.

@@ -51,7 +51,7 @@ export function readState(tools: CephTools, signal: AbortSignal): Promise<CephSt
   return runCephCommandJson(tools, ['report'], signal);
 }
 
-export function summarize(state: CephState) {
+export function summarizeCephState(state: CephState) {
   const { health, monmap, quorum, osdmap, fsmap } = state;
   const counts = state.pool_sum.stat_sum;
   const namesOf = (some: typeof monmap.mons): string[] => some.map(({ name }) => name).toSorted(compareText);

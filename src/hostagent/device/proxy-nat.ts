@@ -2,7 +2,7 @@ import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseNatEndpoints, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
-import { familyOf } from '../network/nft-words.ts';
+import { ipFamilyOf } from '../network/nft-syntax.ts';
 import type { Nic } from './driver.ts';
 
 /**
@@ -47,7 +47,7 @@ function reserves({ host, network }: Nic, address: string): boolean {
 
 /** Returns the table as one line. With `flags owner`, the kernel removes it when the owning process exits for any reason. */
 function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string): string {
-  const family = familyOf(from.host);
+  const family = ipFamilyOf(from.host);
   const pairs = Array.from(
     { length: from.lastPort - from.firstPort + 1 },
     (_, index) => `${from.firstPort + index} : ${to.host} . ${Math.min(to.firstPort + index, to.lastPort)}`,

@@ -1,6 +1,6 @@
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import type { Expectation, ExpectationGroup, Baseline } from './expectation.ts';
+import type { HostExpectation, ExpectationGroup, Baseline } from './expectation.ts';
 import { HostState } from './host-state.ts';
 
 /** The object that gets the Events, and whose reconcile restores what has no fix. An instance has its name on this host. */
@@ -28,7 +28,7 @@ export interface DriftListener {
 
 interface Missing {
   readonly owner: DriftOwner;
-  readonly expectations: readonly Expectation[];
+  readonly expectations: readonly HostExpectation[];
 }
 
 const fixesAtOnce = 8;
@@ -99,7 +99,7 @@ export class EnforcedHostState {
   }
 
   /** Returns the keys that have such an expectation. */
-  select(isChosen: (expectation: Expectation) => boolean): readonly string[] {
+  select(isChosen: (expectation: HostExpectation) => boolean): readonly string[] {
     return [...this.#wanted]
       .filter(([, { groups }]) => groups.some((group) => group.some(isChosen)))
       .map(([key]) => key);
@@ -119,7 +119,7 @@ export class EnforcedHostState {
   }
 
   /** Returns what the owner still lacks. Runs no command if it lacked nothing. */
-  async recheck({ kind, name }: DriftOwner, signal: AbortSignal): Promise<readonly Expectation[]> {
+  async recheck({ kind, name }: DriftOwner, signal: AbortSignal): Promise<readonly HostExpectation[]> {
     const keys = [...this.#missing]
       .filter(([, { owner }]) => owner.kind === kind && owner.name === name)
       .map(([key]) => key);
@@ -142,7 +142,7 @@ export class EnforcedHostState {
   /** Compares with the kernel, runs the fixes, and compares again. */
   async audit(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const before = new HostState(this.#commands, signal);
-    const drifted: (readonly [string, WantedState, readonly Expectation[]])[] = [];
+    const drifted: (readonly [string, WantedState, readonly HostExpectation[]])[] = [];
     // A listing that fails must not keep the other keys from their repair.
     const errors: unknown[] = [];
     // Chosen before the first listing, which must not be older than an expectation.
@@ -162,7 +162,12 @@ export class EnforcedHostState {
     if (errors.length > 0) throw errors[0];
   }
 
-  #fix(key: string, wanted: WantedState, unmet: readonly Expectation[], signal: AbortSignal): Promise<void> {
+  #fix(
+    key: string,
+    wanted: WantedState,
+    unmet: readonly HostExpectation[],
+    signal: AbortSignal,
+  ): Promise<void> {
     return this.#turns.take(key, signal, async () => {
       const script = [...new Set(unmet.flatMap(({ fix }) => fix ?? []))].join('\n');
       if (
@@ -192,8 +197,8 @@ export class EnforcedHostState {
   #report(
     key: string,
     wanted: WantedState,
-    found: readonly Expectation[],
-    left: readonly Expectation[],
+    found: readonly HostExpectation[],
+    left: readonly HostExpectation[],
   ): void {
     if (!this.#applies(key, wanted)) return;
     const { groups, owner } = wanted;
@@ -216,15 +221,15 @@ export class EnforcedHostState {
   }
 }
 
-function listNames(expectations: readonly Expectation[]): Set<string> {
+function listNames(expectations: readonly HostExpectation[]): Set<string> {
   return new Set(expectations.map(({ what }) => what));
 }
 
 async function findUnmet(
   groups: readonly ExpectationGroup[],
   state: HostState,
-): Promise<readonly Expectation[]> {
-  const unmet: Expectation[] = [];
+): Promise<readonly HostExpectation[]> {
+  const unmet: HostExpectation[] = [];
   for (const group of groups)
     for (const expectation of group) {
       if (await expectation.isMet(state)) continue;

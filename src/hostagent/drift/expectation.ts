@@ -5,7 +5,7 @@ import type { Link } from '../network/list-links.ts';
 import type { HostState, Route } from './host-state.ts';
 
 /** One thing that Muster has set on the host, and how to see whether it is still so. */
-export interface Expectation {
+export interface HostExpectation {
   /** Names it in Events and conditions, such as "the MTU of br0". */
   readonly what: string;
   readonly isMet: (state: HostState) => Promise<boolean> | boolean;
@@ -27,9 +27,9 @@ export interface Expectation {
 export type Baseline = Record<string, number | undefined>;
 
 /** Expectations in the order of their fixes. */
-export type ExpectationGroup = readonly Expectation[];
+export type ExpectationGroup = readonly HostExpectation[];
 
-export function expectLink(name: string): Expectation {
+export function expectLink(name: string): HostExpectation {
   return { ...expectLinkProperty(name, '', () => true), what: `interface ${name}`, isRequired: true };
 }
 
@@ -39,7 +39,7 @@ export function expectLinkProperty(
   property: string,
   isMet: (link: Link) => boolean,
   words?: string,
-): Expectation {
+): HostExpectation {
   return {
     what: `the ${property} of ${name}`,
     link: name,
@@ -51,16 +51,16 @@ export function expectLinkProperty(
   };
 }
 
-export function expectUp(name: string): Expectation {
+export function expectUp(name: string): HostExpectation {
   return expectLinkProperty(name, 'state "up"', ({ flags }) => flags.includes('UP'), 'up');
 }
 
-export function expectMtu(name: string, mtu: number): Expectation {
+export function expectMtu(name: string, mtu: number): HostExpectation {
   return expectLinkProperty(name, 'MTU', (link) => link.mtu === mtu, `mtu ${mtu}`);
 }
 
 /** `address` has a prefix length. */
-export function expectAddress(name: string, address: string, flags = ''): Expectation {
+export function expectAddress(name: string, address: string, flags = ''): HostExpectation {
   const hasAddress = ({ addr_info: all = [] }: Link): boolean =>
     all.some(({ local = '', prefixlen = 0 }) => `${local}/${prefixlen}` === address);
   return {
@@ -78,7 +78,7 @@ export interface WantedRoute {
   readonly flags?: string;
 }
 
-export function expectRoute({ subnet, link, protocol, gateway, flags = '' }: WantedRoute): Expectation {
+export function expectRoute({ subnet, link, protocol, gateway, flags = '' }: WantedRoute): HostExpectation {
   const [family, everything] = subnet.includes(':') ? ['-6', '::/0'] : ['-4', '0.0.0.0/0'];
   const isWanted = (route: Route): boolean =>
     route.dev === link &&
@@ -106,7 +106,7 @@ export function expectSysctl(
   family: 'ipv4' | 'ipv6',
   name: string,
   value: number,
-): Expectation {
+): HostExpectation {
   const path = `/proc/sys/net/${family}/conf/${link}/${name}`;
   return { ...expectFile(`net.${family}.conf.${link}.${name}`, path, `${value}`), link };
 }
@@ -117,7 +117,7 @@ export function expectFile(
   path: string,
   value: string,
   isWanted = (text: string): boolean => text === value,
-): Expectation {
+): HostExpectation {
   return {
     what,
     isPolled: true,

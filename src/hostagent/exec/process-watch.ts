@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import { HostError } from './host-error.ts';
 import { spawnHelper } from './spawn-helper.ts';
@@ -53,7 +53,7 @@ export class ProcessWatch {
     answer.promise.catch(() => undefined); // the caller may have timed out by then
     this.#open().write(`addresses ${pid}\n`);
     this.#questions.push(answer);
-    const words = await orAborted(answer.promise, deadline.signal);
+    const words = await raceWithAbort(answer.promise, deadline.signal);
     return words.map(parseAddress).filter((address) => address.interface !== 'lo');
   }
 

@@ -33,7 +33,7 @@ export interface GitJail extends AsyncDisposable {
   run(step: JailedStep): Promise<string>;
 }
 
-export const limits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
+export const gitJailLimits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
 // Above the range that containers usually get, and below 2^31, from which some programs treat IDs as negative.
 const users = { first: 2_000_000_000, end: 2_100_000_000 };
 const authorities = `/etc/ssl/certs${hostCaBundlePath}`;
@@ -66,8 +66,8 @@ export async function openGitJail(
     async run({ words, input = '', hasNetwork, isBase64, program, ...step }) {
       const args = [
         ...[
-          `--fsize=${limits.packMiB * mebibyte}`,
-          `--data=${limits.memoryMiB * mebibyte}`,
+          `--fsize=${gitJailLimits.packMiB * mebibyte}`,
+          `--data=${gitJailLimits.memoryMiB * mebibyte}`,
           '--core=0',
           '--',
         ],
@@ -77,9 +77,9 @@ export async function openGitJail(
         ...(program === undefined ? [] : [`--program=${program}`]),
         ...['--', 'env', ...environment, ...proxies, ...words],
       ];
-      const outputBytes = limits.outputMiB * mebibyte;
+      const outputBytes = gitJailLimits.outputMiB * mebibyte;
       const outputLimitBytes = isBase64 === true ? 4 * Math.ceil(outputBytes / 3) : outputBytes;
-      const bounds = { timeoutMs: limits.seconds * 1_000, outputLimitBytes };
+      const bounds = { timeoutMs: gitJailLimits.seconds * 1_000, outputLimitBytes };
       try {
         return await commands.run(
           { program: 'prlimit', args, input: { kind: 'text', text: input }, ...bounds },
@@ -123,16 +123,16 @@ async function furnish(home: string, user: number, files: Readonly<Record<string
 }
 
 function explain({ code, message, failed }: HostError, hidden: readonly string[]): string {
-  if (code === 'Timeout') return `it took longer than ${limits.seconds} s`;
+  if (code === 'Timeout') return `it took longer than ${gitJailLimits.seconds} s`;
   if (failed?.exitCode === undefined && message.includes('bytes of output'))
-    return `it exceeds ${limits.outputMiB} MiB`;
+    return `it exceeds ${gitJailLimits.outputMiB} MiB`;
   const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
   // These are git's only messages when the kernel kills the process that writes the pack for exceeding the file size limit.
   if (
     /index-pack died of signal 25|invalid index-pack output/.test(said) &&
     !said.includes('error: object')
   ) {
-    return `the commit is incomplete, or larger than ${limits.packMiB} MiB`;
+    return `the commit is incomplete, or larger than ${gitJailLimits.packMiB} MiB`;
   }
   if (said.includes('terminal prompts disabled')) return 'the server rejected the username or password';
   if (/returned error: 30\d/.test(said))

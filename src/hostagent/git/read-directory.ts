@@ -4,7 +4,7 @@ import { GitError, shortenCommit, type GitContent, type GitRequest } from '../..
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { decodeLeniently } from '../../documents/decode-text.ts';
-import { limits, type GitJail, type JailedStep } from './git-jail.ts';
+import { gitJailLimits, type GitJail, type JailedStep } from './git-jail.ts';
 
 interface Entry {
   readonly mode: string;
@@ -55,10 +55,10 @@ export async function readDirectory(
     const all = (await list()).filter(isFile);
     if (
       all.length > maxCheckedOut ||
-      all.reduce((sum, { bytes }) => sum + bytes, 0) > limits.packMiB * 2 ** 20
+      all.reduce((sum, { bytes }) => sum + bytes, 0) > gitJailLimits.packMiB * 2 ** 20
     ) {
       throw refuse(
-        `with kustomize, a repository is limited to ${maxCheckedOut} files and ${limits.packMiB} MiB`,
+        `with kustomize, a repository is limited to ${maxCheckedOut} files and ${gitJailLimits.packMiB} MiB`,
       );
     }
     return {
@@ -75,10 +75,10 @@ export async function readDirectory(
     throw refuse(`${sanitizeAndTruncateLine(stranger.file, 200)} is ${what}, which is not followed`);
   }
   const wanted = entries.filter(({ file }) => isManifest(file.slice(prefix.length)));
-  if (wanted.reduce((sum, { bytes }) => sum + bytes + 3, 0) > limits.outputMiB * mebibyte) {
+  if (wanted.reduce((sum, { bytes }) => sum + bytes + 3, 0) > gitJailLimits.outputMiB * mebibyte) {
     const { file } = wanted.reduce((left, right) => (right.bytes > left.bytes ? right : left));
     throw refuse(
-      `reading its manifests: it exceeds ${limits.outputMiB} MiB; the largest file is ${sanitizeAndTruncateLine(file, 200)}`,
+      `reading its manifests: it exceeds ${gitJailLimits.outputMiB} MiB; the largest file is ${sanitizeAndTruncateLine(file, 200)}`,
     );
   }
   return { files: await readFiles(run, wanted), isBuilt: false };

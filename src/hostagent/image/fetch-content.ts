@@ -8,7 +8,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-error.ts';
 
-export interface Content {
+export interface ContentStream {
   /** Fails if the sender stops early. */
   readonly stream: Readable;
   /** The start offset: the requested one, or 0 from a member of an earlier release. */
@@ -32,10 +32,10 @@ const answerDeadlineMs = 15_000;
  * Requests an object's `content` subresource from a member, and returns as soon as the stream begins. The reader
  * sets the pace, and must detect a stalled stream itself. The signal aborts both the request and the stream.
  */
-export async function fetchContent(
+export async function fetchContentFromMember(
   { endpoint, resource, name, fromBytes, clock }: ContentRequest,
   signal: AbortSignal,
-): Promise<Content> {
+): Promise<ContentStream> {
   const connection = openApiConnection(endpoint);
   const path = `${resourcePath(resource, name)}/content`;
   const doing = `GET ${endpoint.server}${path}`;

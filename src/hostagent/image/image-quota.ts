@@ -9,7 +9,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { HostError } from '../exec/host-error.ts';
 
 /** Throws when the image may not have that many bytes. */
-export type CheckSize = (sizeBytes: number) => void;
+export type ImageSizeCheck = (sizeBytes: number) => void;
 
 /**
  * Returns a check that ends a download as soon as it exceeds the namespace's quota. The API server checks the
@@ -19,7 +19,7 @@ export async function readImageQuota(
   clusterApi: Pick<ClusterApi, 'list'>,
   { metadata: { namespace = defaultNamespace }, status }: Image,
   signal: AbortSignal,
-): Promise<CheckSize> {
+): Promise<ImageSizeCheck> {
   const { items } = await clusterApi.list(resourceQuotas, { namespace }, signal).catch((error: unknown) => {
     // During an upgrade, the host agents' RBAC role may not allow listing quotas yet. Apply no limit then.
     if (isApiError(error, 'Forbidden')) return { items: [] };

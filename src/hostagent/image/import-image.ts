@@ -18,13 +18,13 @@ import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, ReportProgress } from '../jobs.ts';
 import { findInstanceTypeMismatch } from './find-instance-type-mismatch.ts';
-import { readImageQuota, type CheckSize } from './image-quota.ts';
+import { readImageQuota, type ImageSizeCheck } from './image-quota.ts';
 import type { ContentSource, ImageStore, StoredImage } from './image-store.ts';
 import {
   downloadUnlessRejected,
   PermanentFailure,
   type IdentifiedSource,
-  type Rejections,
+  type RejectedDownloads,
 } from './rejected-sources.ts';
 import { reportImageStatus as notify, reportFailure } from './report-image.ts';
 
@@ -58,7 +58,7 @@ export interface ImportDeps extends AgentTools {
   readonly arrivals: Arrivals;
   /** Failures by key, so that retries back off. */
   readonly failures: Map<string, Failure>;
-  readonly rejections: Rejections;
+  readonly rejections: RejectedDownloads;
 }
 
 /** Counts the imports whose content is fully received. That content must be kept although no Image refers to it yet. */
@@ -253,7 +253,7 @@ export function blockImageRemoval(arrivals: Arrivals) {
 async function takeFromBeside(
   deps: ImportDeps,
   stored: Image,
-  { wanted, checkSize }: { readonly wanted: string | undefined; readonly checkSize: CheckSize },
+  { wanted, checkSize }: { readonly wanted: string | undefined; readonly checkSize: ImageSizeCheck },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;

@@ -3,7 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import { keyOf, type ObjectName } from '../../api/resource.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import type { Content } from './fetch-content.ts';
+import type { ContentStream } from './fetch-content.ts';
 import type { ContentSource } from './image-store.ts';
 
 /** Requests an image's content from a member, starting at `fromBytes`. */
@@ -12,7 +12,7 @@ export type FetchContent = (
   image: ObjectName,
   fromBytes: number,
   signal: AbortSignal,
-) => Promise<Content>;
+) => Promise<ContentStream>;
 
 interface PeerDeps extends Pick<AgentTools, 'clock' | 'logger'> {
   readonly fetchContent: FetchContent;

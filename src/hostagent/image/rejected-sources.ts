@@ -17,7 +17,7 @@ export interface IdentifiedSource {
 }
 
 /** The rejected downloads, by the key of their Image. */
-export type Rejections = Map<string, Rejection>;
+export type RejectedDownloads = Map<string, Rejection>;
 
 interface Rejection {
   readonly request: readonly unknown[];
@@ -27,7 +27,7 @@ interface Rejection {
 
 /** Runs `download`, unless the same content has already been found unusable for the same spec. */
 export async function downloadUnlessRejected<T>(
-  rejections: Rejections,
+  rejections: RejectedDownloads,
   { image, source: { identify } }: { readonly image: Image; readonly source: IdentifiedSource },
   download: () => Promise<T>,
   signal: AbortSignal,

@@ -5,7 +5,7 @@ import { uidOf } from '../agent-tools.ts';
 import type { DeviceSpec, DeviceProblem, Attachment } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
 import type { PickTools, PickInformers } from './instance-tools.ts';
-import type { Pass } from './pass.ts';
+import type { InstanceReconcileState } from './reconcile-state.ts';
 import { type PlannedStep, killedMessage } from './plan.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { attachDevice, isProblem, type DeviceDrivers } from '../device/attach-device.ts';
@@ -38,7 +38,11 @@ type PrepareStepDeps = DependencyDeps &
  * Applies the steps of the pass's plan. Returns false if some were skipped, with the reason in the pass, and
  * throws the first failure. A live change that fails does not block the others.
  */
-export async function applyPlan(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal): Promise<boolean> {
+export async function applyPlan(
+  deps: ApplyPlanDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<boolean> {
   const troubles: DeviceProblem[] = [];
   const failures: unknown[] = [];
   const failedDevices = new Set<string>();
@@ -71,7 +75,10 @@ export async function applyPlan(deps: ApplyPlanDeps, pass: Pass, signal: AbortSi
 }
 
 /** Returns the disks that the instance starts to use with this step, by their names in `InstanceStartLock`. */
-function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readonly string[] {
+function listDisks(
+  { hostName, resolution }: InstanceReconcileState,
+  planned: PlannedStep,
+): readonly string[] {
   const pathsOf = (device: DeviceSpec): readonly string[] => ('base' in device ? [device.base] : []);
   if (planned.action === 'plug') return pathsOf(planned.device);
   if (planned.action !== 'start' || resolution.kind === 'blocked') return [];
@@ -80,7 +87,7 @@ function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readon
 
 async function take(
   { bootOrder, driver, events, informers, kept, memberName }: ApplyPlanDeps,
-  { hostName, observed, stored }: Pass,
+  { hostName, observed, stored }: InstanceReconcileState,
   step: InstanceStep,
   signal: AbortSignal,
 ): Promise<void> {
@@ -134,7 +141,7 @@ function record(events: ApplyPlanDeps['events'], about: Instance, step: Instance
 /** Prepares a step's attachments and files. Returns undefined if the step must wait, with the reason in `pass.plan`. */
 async function prepareStep(
   deps: PrepareStepDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   planned: PlannedStep,
   signal: AbortSignal,
 ): Promise<DeviceProblem | InstanceStep | undefined> {
@@ -154,7 +161,7 @@ async function prepareStep(
 
 async function prepareStart(
   deps: PrepareStepDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   planned: Extract<PlannedStep, { action: 'start' }>,
   parts: InstanceParts,
   signal: AbortSignal,

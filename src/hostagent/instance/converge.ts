@@ -10,7 +10,7 @@ import { findDeviceNodes } from '../device/find-device-nodes.ts';
 import { findDiskAwaitingHandover } from '../move/finish-shared-disk-handover.ts';
 import { awaitingDiskReleaseMessage, withLiveMigratedVolumes } from '../move/joined-disks.ts';
 import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
-import { hasInputs } from './backend/has-inputs.ts';
+import { hasEnvOrFileInputs } from './backend/has-inputs.ts';
 import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
 import type { PickTools } from './instance-tools.ts';
@@ -21,7 +21,7 @@ import {
 } from './enable-instance-drift-repair.ts';
 import { checkLiveness } from './liveness/check-liveness.ts';
 import { hostNameOf, volumeName } from './names.ts';
-import type { Pass } from './pass.ts';
+import type { InstanceReconcileState } from './reconcile-state.ts';
 import {
   findRestartOperation,
   hasEndedByItself,
@@ -35,7 +35,7 @@ import {
   resolveInstance,
   listResolvableDevices,
   type InstanceParts,
-  type Resolution,
+  type InstanceResolution,
 } from './spec/resolve-instance.ts';
 import { createReferenceLookup } from './spec/create-reference-lookup.ts';
 import { findBootEntry } from './start/boot-order.ts';
@@ -65,7 +65,11 @@ interface LifecycleDeps {
  * Each step records what it learns in the `Pass` of this reconcile. An error skips the remaining steps, and
  * is reported in the status.
  */
-const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => Promise<void> | void)[] = [
+const steps: readonly ((
+  deps: ConvergeDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+) => Promise<void> | void)[] = [
   observeInstance,
   updateLifecycle,
   endStaleNat,
@@ -85,7 +89,7 @@ const joinedRecheckMs = 200;
 type InputDeps = PickTools<'driver' | 'inputSources'>;
 
 /** Brings the instance on this host to its desired state, and reports its status. */
-export async function converge(
+export async function convergeInstance(
   deps: ConvergeDeps,
   stored: Instance,
   signal: AbortSignal,
@@ -97,7 +101,7 @@ export async function converge(
     createReferenceLookup(deps, stored.metadata),
     joinedDisk?.joined.volumes,
   );
-  const pass: Pass = {
+  const pass: InstanceReconcileState = {
     stored,
     hostName,
     world,
@@ -128,7 +132,11 @@ export async function converge(
 }
 
 /** Sets `pass.observed`. If an orphaned instance has the same name, blocks the pass, so that later steps do nothing. */
-async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function observeInstance(
+  deps: StrayDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   const { driver, records, strays } = deps;
   const { hostName, stored } = pass;
   const id = volumeName(hostName, uidOf(stored));
@@ -149,7 +157,7 @@ async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal)
 }
 
 /** Sets `pass.lifecycle` from the latest observation. */
-async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Promise<void> {
+async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: InstanceReconcileState): Promise<void> {
   const { hold, observed, stored, world } = pass;
   const state = observed?.state ?? 'Stopped';
   pass.lifecycle = decideLifecycle(withLifecycle(pass), {
@@ -167,7 +175,11 @@ async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Pro
 }
 
 /** Sets `pass.rootfs` if the disk is ready, and otherwise its progress or the reason why it is blocked. */
-async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function prepareRootDisk(
+  deps: RootDiskDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   if (pass.resolution.kind !== 'resolved') return;
   // A live-migrated VM keeps running on the disks that it has open. A start or a disk change waits until the
   // source releases them.
@@ -200,7 +212,7 @@ async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSign
 
 async function planAndApply(
   deps: LifecycleDeps & PlanDeps & ApplyPlanDeps & PickTools<'drains'>,
-  pass: Pass,
+  pass: InstanceReconcileState,
   signal: AbortSignal,
 ): Promise<void> {
   if (pass.progress !== undefined) return;
@@ -218,7 +230,7 @@ async function planAndApply(
 /** Replaces the steps that stop the instance with a wait, until it is drained. */
 async function drainBeforeStop(
   { drains }: PickTools<'drains'>,
-  pass: Pass,
+  pass: InstanceReconcileState,
   plan: InstancePlan,
 ): Promise<InstancePlan> {
   const { hostName, observed, stored } = pass;
@@ -233,11 +245,15 @@ async function drainBeforeStop(
 }
 
 /** Gives a new disk its cloud-init ID if the instance stays stopped. An instance that starts gets the ID with its seed. */
-async function initializeStoppedDisk(deps: SeedDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function initializeStoppedDisk(
+  deps: SeedDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   if (pass.observed?.state === 'Stopped') await assignCloudInitId(deps, pass, signal);
 }
 
-function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): void {
+function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: InstanceReconcileState): void {
   const entry = mustStayStopped(pass.stored) ? findBootEntry(pass.stored, informers.profiles) : undefined;
   if (entry !== undefined) bootOrder.expect(entry);
   else if (!keepsBootPlace(pass)) bootOrder.note(uidOf(pass.stored), false);
@@ -247,24 +263,29 @@ function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): vo
  * Whether the instance will start soon, and so keeps its place in the boot order. After a host boot, pools
  * and networks take a moment.
  */
-function keepsBootPlace({ observed, plan, resolution }: Pass): boolean {
+function keepsBootPlace({ observed, plan, resolution }: InstanceReconcileState): boolean {
   if (observed?.state === 'Running') return false;
   return plan.wait !== undefined || (resolution.kind === 'blocked' && resolution.reason.endsWith('NotReady'));
 }
 
 /** Sets `pass.inputs` to the current values of the Secrets and ConfigMaps that the instance references. */
-async function readInputs({ inputSources }: InputDeps, pass: Pass): Promise<void> {
+async function readInputs({ inputSources }: InputDeps, pass: InstanceReconcileState): Promise<void> {
   const { observed, resolution, stored, world } = pass;
   // Leave the inputs unchanged while a profile is missing, because the instance would otherwise lose that profile's
   // files.
   if (resolution.kind === 'blocked' && resolution.reason === 'ProfileNotFound') return;
   const inputs = await inputSources.resolve(stored, world.getProfile);
   const known = resolution.kind === 'resolved' ? resolution : resolution.meanwhile;
-  if ([known?.parts.inputs, observed?.spec, observed?.runsWith].some(hasInputs)) pass.inputs = inputs;
+  if ([known?.parts.inputs, observed?.spec, observed?.runsWith].some(hasEnvOrFileInputs))
+    pass.inputs = inputs;
 }
 
 /** Gives a running instance the current values, and removes those of a stopped instance from the host. */
-async function supplyInputs({ driver }: InputDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function supplyInputs(
+  { driver }: InputDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   const { hostName, inputs, observed } = pass;
   if (observed?.state === 'Stopped') await driver.supply(hostName, undefined, signal);
   if (observed?.state !== 'Running' || inputs === undefined) return;
@@ -273,7 +294,10 @@ async function supplyInputs({ driver }: InputDeps, pass: Pass, signal: AbortSign
 }
 
 /** Adds the device nodes of the GPUs and USB devices that this host currently has to the resolution. */
-async function withHostNodes(resolution: Resolution, access: HostAccess): Promise<Resolution> {
+async function withHostNodes(
+  resolution: InstanceResolution,
+  access: HostAccess,
+): Promise<InstanceResolution> {
   const known = resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts;
   if (known?.followed === undefined) return resolution;
   const { nodes, trouble } = await findDeviceNodes(known.followed, access);
@@ -288,7 +312,11 @@ async function withHostNodes(resolution: Resolution, access: HostAccess): Promis
  * Removes outdated NAT proxies before any step can fail. An instance whose spec cannot be applied keeps its
  * devices, but its network still follows the spec, and may lease a released address to another instance.
  */
-async function endStaleNat(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+async function endStaleNat(
+  deps: ApplyPlanDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   const { hostName: name, observed, stored, world } = pass;
   const { runsWith, state } = observed ?? {};
   if (state !== 'Running' || runsWith === undefined) return;

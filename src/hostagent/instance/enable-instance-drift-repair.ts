@@ -6,12 +6,12 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { loadBaselines, saveBaselines } from '../drift/baseline-file.ts';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
 import { expectLimits } from './expect-limits.ts';
-import type { ExpectationGroup, Baseline, Expectation } from '../drift/expectation.ts';
+import type { ExpectationGroup, Baseline, HostExpectation } from '../drift/expectation.ts';
 import { type AttachedNic, expectNic } from '../network/expect-nic.ts';
 import { unescapeMountField } from '../../base/read-mounts.ts';
 import type { InstanceRun } from './driver.ts';
 import type { PickTools } from './instance-tools.ts';
-import type { Pass } from './pass.ts';
+import type { InstanceReconcileState } from './reconcile-state.ts';
 import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
 import { readNics } from './status/connectivity.ts';
 
@@ -23,7 +23,7 @@ export type InstanceDriftRepairDeps = PickTools<'driver' | 'kept' | 'memberName'
 /** Detaches the devices that the kernel has lost, so that the plan attaches them again. */
 export async function detachLostDevices(
   deps: ApplyPlanDeps & InstanceDriftRepairDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   signal: AbortSignal,
 ): Promise<void> {
   const { hostName: name, observed, resolution } = pass;
@@ -47,7 +47,7 @@ export async function detachLostDevices(
 /** Has the NICs, mounts and limits of a running instance repaired from now on, and sets `pass.missing`. */
 export async function enableInstanceDriftRepair(
   deps: InstanceDriftRepairDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   signal: AbortSignal,
 ): Promise<void> {
   const { driver, kept } = deps;
@@ -112,7 +112,7 @@ function isRunning(pid: number): boolean {
 /** A NIC whose change has not been applied yet is left out, because its scripts are already those of the change. */
 function listAttached(
   { memberName, portsDirectory }: InstanceDriftRepairDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
 ): readonly Omit<AttachedNic, 'baseline'>[] {
   return readNics(pass).nics.flatMap(({ host, network, spec: wanted }) => {
     const spec = pass.observed?.runsWith?.devices
@@ -141,7 +141,7 @@ function expectMounts(
   baselineOf: (device: string) => Baseline,
 ): ExpectationGroup {
   return [...mounts].flatMap(([device, paths]) =>
-    paths.map((path): Expectation => {
+    paths.map((path): HostExpectation => {
       const baseline = baselineOf(device);
       function isMet(): boolean {
         const rows = readKernelFile(`/proc/${pid}/mountinfo`)

@@ -7,7 +7,7 @@ import { isHeldForHandover } from '../../api/placement/move.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { setAgentCondition, uidOf, type Reconcile } from '../agent-tools.ts';
-import { reconcileIncomingMove, type IncomingMoveDeps } from '../move/arrive.ts';
+import { reconcileIncomingMove, type IncomingMoveDeps } from '../move/incoming-move.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import {
   finishSharedDiskHandover,
@@ -19,7 +19,7 @@ import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
 import { promoteCopyToRootDisk } from '../move/promote-copy-to-root-disk.ts';
 import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { takeOverDisk, type TakeOverDiskDeps } from '../move/take-over-disk.ts';
-import { converge, type ConvergeDeps } from './converge.ts';
+import { convergeInstance, type ConvergeDeps } from './converge.ts';
 import { type SwapRootDeps, swapRootDisk } from './disk/swap-root-disk.ts';
 import type { PickInformers, PickTools } from './instance-tools.ts';
 import { instanceHostName, hostNameOf } from './names.ts';
@@ -65,7 +65,7 @@ const placedSteps: readonly Step[] = [
   (deps, stored) => (awaitsVolumes(deps, stored) ? wait : undefined),
   promoteCopyToRootDisk,
   moveLiveOverLink,
-  converge,
+  convergeInstance,
 ];
 
 const deletionSteps: readonly Step[] = [

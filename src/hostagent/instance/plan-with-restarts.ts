@@ -14,8 +14,8 @@ import { statelessIfHostBound } from './backend/memory-ties.ts';
 import type { InstanceObservation, RuntimeSpec } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
 import { planInstance, type DesiredInstance, type InstancePlan } from './plan.ts';
-import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
-import type { Lifecycle } from './start/decide-lifecycle.ts';
+import type { InstanceParts, InstanceResolution } from './spec/resolve-instance.ts';
+import type { LifecycleStatus } from './start/decide-lifecycle.ts';
 import type { Restart, RestartPolicy } from './start/restart-policy.ts';
 import { predictDiskID } from './status/build-restore-rebuild-status.ts';
 
@@ -28,11 +28,11 @@ interface Looked {
   readonly stored: Instance;
   readonly hostName: string;
   readonly disk?: DiskRecord | undefined;
-  readonly resolution: Resolution;
+  readonly resolution: InstanceResolution;
   readonly observed: InstanceObservation | undefined;
   readonly plan: InstancePlan;
   readonly hold?: string | undefined;
-  readonly lifecycle?: Lifecycle | undefined;
+  readonly lifecycle?: LifecycleStatus | undefined;
 }
 
 // The grace period for an instance whose spec cannot be resolved.
@@ -140,7 +140,7 @@ export function describeWait(
   }
 }
 
-export function stopGraceOf(resolution: Resolution): number {
+export function stopGraceOf(resolution: InstanceResolution): number {
   return resolution.kind === 'resolved' ? resolution.parts.stopGraceMs : usualStopGraceMs;
 }
 
@@ -169,7 +169,7 @@ function noteExit(
 /** Builds the spec of a running instance whose resolution is blocked. Devices that are not ready stay as they are. */
 function buildMeanwhile(
   known: Pick<Looked, 'hostName' | 'stored'>,
-  resolution: Resolution,
+  resolution: InstanceResolution,
   { runsWith, spec }: InstanceObservation,
 ): RuntimeSpec | undefined {
   const meanwhile = resolution.kind === 'blocked' ? resolution.meanwhile : undefined;

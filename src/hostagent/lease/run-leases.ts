@@ -10,7 +10,7 @@ export interface RunLeasesDeps extends Pick<AgentTools, 'clusterApi' | 'memberNa
   readonly guard: LeaseWatchdog;
 }
 
-export interface Renewal {
+export interface LeaseRenewal {
   readonly watchdog: string | undefined;
   /** Whether this host has a startable instance with that name. */
   readonly isDefined: (hostName: string) => Promise<boolean>;
@@ -24,7 +24,7 @@ export interface Renewal {
  */
 export async function renewLeases(
   deps: RunLeasesDeps,
-  { watchdog, isDefined, wake }: Renewal,
+  { watchdog, isDefined, wake }: LeaseRenewal,
   signal: AbortSignal,
 ): Promise<LeaseWatchdogReport | undefined> {
   const { guard } = deps;

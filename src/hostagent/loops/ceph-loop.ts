@@ -5,7 +5,7 @@ import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';
-import { createKeeperAgent } from '../ceph/keeper-agent.ts';
+import { createCephAdminAgent } from '../ceph/admin-agent.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { queueOf } from './loop.ts';
@@ -18,7 +18,7 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
   const all = { ...deps, cephClusters, cephDisks, members };
   const agents = ceph && {
     daemons: createCephAgent({ ...all, ceph }),
-    keeper: createKeeperAgent({ ...all, tools: ceph.tools }),
+    keeper: createCephAdminAgent({ ...all, tools: ceph.tools }),
   };
   const queue = queueOf(deps, 'ceph', 2, async (key, signal) =>
     (key === 'keeper' ? agents?.keeper : agents?.daemons)?.(key, signal),

@@ -5,7 +5,7 @@ import { listStrayIdsToDiscard } from '../../api/healing/strays.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../record-store.ts';
-import type { Orphan } from '../volume/reconcile-orphaned-volume.ts';
+import type { OrphanedVolume } from '../volume/reconcile-orphaned-volume.ts';
 import { StrayVolumes } from '../volume/stray-volumes.ts';
 import { createVolumeAgent } from '../volume/volume-agent.ts';
 import { VolumeCopies } from '../volume/volume-copies.ts';
@@ -17,7 +17,7 @@ export function createVolumeLoop(
   deps: LoopDeps,
   informers: AgentInformers,
   disks: InstanceDisks,
-  listOrphans: () => readonly Orphan[],
+  listOrphans: () => readonly OrphanedVolume[],
 ) {
   const { host, memberName } = deps;
   const { arrivingVolumes, images, instances: placed, leaving, members, snapshots, volumes } = informers;

@@ -6,7 +6,7 @@ import {
   createJobs,
   type Jobs,
   type ReportProgress,
-  type Work,
+  type JobFunction,
   queuedAfterMs,
   queuedMessage,
 } from '../jobs.ts';
@@ -19,7 +19,7 @@ export interface CopyPass {
   readonly isLast: boolean;
   /** The instance moves live, so it keeps running. */
   readonly isLive?: boolean;
-  readonly work: Work;
+  readonly work: JobFunction;
   /** Called when the pass has ended. */
   readonly wake: () => void;
   /** Notifies the source that no further pass follows. */

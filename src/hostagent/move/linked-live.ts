@@ -26,7 +26,7 @@ import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed
 import { createReferenceLookup } from '../instance/spec/create-reference-lookup.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import type { ReportProgress } from '../jobs.ts';
-import type { OpenLinkedSource } from '../transfer/remote-source.ts';
+import type { OpenLinkedClusterDisk } from '../transfer/remote-source.ts';
 import type { IncomingMoveJobs } from './arrivals.ts';
 import { evaluateLiveMoveOffer, type LiveMoveOffer } from './evaluate-live-move-offer.ts';
 import { deleteVmOfEarlierAttempt, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
@@ -37,7 +37,7 @@ export type LinkedLiveDeps = CommitReportDeps &
   ReceiveLiveDeps &
   PickTools<'records' | 'wake'> & {
     readonly arrivals: IncomingMoveJobs;
-    readonly openLinkedSource: OpenLinkedSource;
+    readonly openLinkedSource: OpenLinkedClusterDisk;
   };
 
 type Said = Omit<LiveTransferReport, 'run'>;

@@ -3,7 +3,7 @@ import { linkLocalAddress } from '../../base/net/eui64.ts';
 import { quoteForShell } from '../../base/quote-for-shell.ts';
 import type { NicSpec } from '../device/driver.ts';
 import {
-  type Expectation,
+  type HostExpectation,
   type ExpectationGroup,
   expectAddress,
   expectLink,
@@ -138,7 +138,7 @@ function expectBridgePort(nic: AttachedNic): ExpectationGroup {
 function expectHostBridgePort(nic: AttachedNic): ExpectationGroup {
   const { host, parent = '' } = nic;
   const { isIsolated = false, taggedVlans = [], vlan } = host.nic ?? {};
-  const vlans: Expectation = {
+  const vlans: HostExpectation = {
     what: `the VLANs of ${host.id}`,
     link: host.id,
     async isMet(state) {
@@ -176,7 +176,7 @@ function expectRelay(nic: AttachedNic): ExpectationGroup {
 function expectSwitchPort(nic: AttachedNic): ExpectationGroup {
   const { id, mtu } = nic.spec;
   const end = ovsPortNameOf(id, { datapathType: 'netdev' });
-  const port: Expectation = {
+  const port: HostExpectation = {
     what: `the switch port of ${id}`,
     link: end,
     async isMet(state) {
@@ -235,7 +235,7 @@ function expectRouted(nic: AttachedNic): ExpectationGroup {
 }
 
 function expectProxy(parent: string, address: string): ExpectationGroup {
-  const entry: Expectation = {
+  const entry: HostExpectation = {
     what: `the proxy entry for ${address}`,
     link: parent,
     isPolled: true,
@@ -254,7 +254,7 @@ function expectDirect(nic: AttachedNic): ExpectationGroup {
   const vlan = host.nic?.vlan;
   if (type === 'physical' && vlan === undefined) return [];
   const lowers = vlan === undefined || type === 'physical' ? [parent] : [parent, vlanNameOf(parent, vlan)];
-  const stacked = lowers.map((link): Expectation => ({
+  const stacked = lowers.map((link): HostExpectation => ({
     what: `its NIC on ${link}`,
     link,
     device: host.id,
@@ -273,7 +273,7 @@ function expectVlanInterface(nic: AttachedNic): ExpectationGroup {
   if (host.nic?.vlan === undefined) return [];
   const link = vlanNameOf(parent, host.nic.vlan);
   const ifPresent =
-    (isMet: (own: Link, lower: Link | undefined) => boolean): Expectation['isMet'] =>
+    (isMet: (own: Link, lower: Link | undefined) => boolean): HostExpectation['isMet'] =>
     async (state) => {
       const links = await state.links();
       const own = links.get(link);
@@ -294,7 +294,7 @@ function expectVlanInterface(nic: AttachedNic): ExpectationGroup {
 }
 
 /** For an interface that has inherited its MTU when it was attached. A larger one does no harm, and a macvlan shrinks with its parent. */
-function expectFirstMtu({ baseline, parent = '', type }: AttachedNic, link: string): Expectation {
+function expectFirstMtu({ baseline, parent = '', type }: AttachedNic, link: string): HostExpectation {
   let wanted = 0;
   return {
     what: `the MTU of ${link}`,
@@ -315,7 +315,7 @@ function expectFirstMtu({ baseline, parent = '', type }: AttachedNic, link: stri
   };
 }
 
-function expectAltName(id: string, name: string): Expectation {
+function expectAltName(id: string, name: string): HostExpectation {
   const named = expectLinkProperty(id, `name ${name}`, ({ altnames = [] }) => altnames.includes(name));
   return { ...named, isMinor: true, fix: `ip link property add dev ${id} altname ${quoteForShell(name)}` };
 }

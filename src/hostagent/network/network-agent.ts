@@ -7,7 +7,7 @@ import { spansMembers, hasTunnels, isOverlayBridge } from '../../api/network/net
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { runAll } from '../../base/run-all.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
@@ -122,7 +122,7 @@ async function createNetwork(
     return { name: memberName, state: 'Pending', message: subnetWait };
   }
   // With an empty cache, all NICs would appear to be gone, and would lose their routes.
-  if (spansMembers(stored)) await orAborted(portsSynced, signal);
+  if (spansMembers(stored)) await raceWithAbort(portsSynced, signal);
   const steps = planNicDhcpAndRules(spec, listHosts(stored), observed).map(
     (step) => () =>
       driver.apply(spec, step, signal).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { networkForwards } from '../../api/generated/resources.ts';
 import { mayNicHaveAclRules } from '../../api/policy/compile-policy.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { AgentInformers } from '../informers.ts';
@@ -37,7 +37,7 @@ export function createPolicyReconciler(
       if (isApiError(error, 'NotFound')) return false;
       throw error;
     }
-    await orAborted(filled, signal);
+    await raceWithAbort(filled, signal);
     return true;
   }
 

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { genevePort } from '../../api/network/ovn.ts';
 import type { Clock } from '../../base/clock.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import type { NetworkSpec } from './driver.ts';
@@ -62,7 +62,7 @@ async function send(clock: Clock, address: string, bytes: number, signal: AbortS
   socket.connect(closedPort, address);
   const cancel = clock.after(answerMs, () => answer.resolve(false));
   try {
-    return await orAborted(answer.promise, signal);
+    return await raceWithAbort(answer.promise, signal);
   } finally {
     cancel();
     socket.close();

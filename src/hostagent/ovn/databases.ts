@@ -106,7 +106,7 @@ async function makeFile(
 }
 
 /** Backs up the databases daily, and before upgrading their schema to this host's newer OVN. A schema is never downgraded. */
-export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
+export async function backUpAndUpgradeDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
   const { commands, clock, directory } = tools;
   for (const database of both) {
     const socket = socketOf(tools, database);

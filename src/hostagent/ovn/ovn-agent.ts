@@ -14,7 +14,7 @@ import { networkInterfaceName } from '../network/names.ts';
 import { findOwnIp } from '../member/find-own-ip.ts';
 import { ensureOwnKey, ensureTlsFiles, type TlsFiles } from './credentials.ts';
 import { findProgram } from '../exec/find-program.ts';
-import { reconcileDatabases, maintainDatabases, removeDatabases } from './databases.ts';
+import { reconcileDatabases, backUpAndUpgradeDatabases, removeDatabases } from './databases.ts';
 import type { OvnHost } from './ovn-host.ts';
 import type { Uplink } from './uplinks.ts';
 
@@ -66,7 +66,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
       isJoining = await keep(pass, signal);
       if (pass.report.database !== undefined && clock.monotonicMs() >= maintenance.dueMs) {
         maintenance.dueMs = clock.monotonicMs() + maintainEveryMs;
-        await maintainDatabases(ovn.tools, signal);
+        await backUpAndUpgradeDatabases(ovn.tools, signal);
       }
     } catch (error) {
       signal.throwIfAborted();

@@ -8,7 +8,7 @@ import {
   expectUp,
 } from '../drift/expectation.ts';
 import { HostError } from '../exec/host-error.ts';
-import { families, filterByIpFamily, buildSetMatchRule } from '../network/nft-words.ts';
+import { ipFamilies, filterByIpFamily, buildSetMatchRule } from '../network/nft-syntax.ts';
 import { loadRules } from '../network/nft-table.ts';
 import { listLinks, type Link } from '../network/list-links.ts';
 import type { OvnTools } from './daemons.ts';
@@ -38,7 +38,7 @@ const wireSettings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter:
  */
 export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   const chain = (name: string, priority: string, side: 'daddr' | 'saddr', match: string): string => {
-    const rules = families.flatMap((family) =>
+    const rules = ipFamilies.flatMap((family) =>
       buildSetMatchRule(
         filterByIpFamily(family, tunnelAddresses),
         (set) => `udp dport ${genevePort} ${family} ${side} ${set} ${match} drop`,

@@ -14,6 +14,6 @@ export async function readHostBoot(recordsDirectory: string): Promise<string> {
 }
 
 /** Records a shutdown, so that musterd's next start counts as a host boot even if the kernel keeps running (a soft reboot). */
-export function noteShutdown(recordsDirectory: string): Promise<void> {
+export function recordShutdown(recordsDirectory: string): Promise<void> {
   return replaceFile(join(recordsDirectory, fileName), randomUUID());
 }

@@ -13,7 +13,7 @@ import { listStopOrders, stopInstances, type StopInstancesDeps } from '../instan
 import { createRecordStore } from '../record-store.ts';
 import { tearDownPool, type PoolRecord } from '../storage/pool-agent.ts';
 import { readStopOrders, type StopOrders } from './stop-order-file.ts';
-import { noteShutdown } from './host-boot.ts';
+import { recordShutdown } from './host-boot.ts';
 
 export interface ShutdownDeps {
   readonly host: Pick<Host, 'places' | 'storage'> & {
@@ -40,7 +40,7 @@ export async function shutDownHost(deps: ShutdownDeps): Promise<boolean> {
   const results = [
     await stopHostInstances(deps),
     await attempt(logger, 'record the shutdown', async () => {
-      await noteShutdown(host.places.records);
+      await recordShutdown(host.places.records);
       return true;
     }),
     await closeSharedPools(deps),

@@ -10,7 +10,7 @@ import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
 import type { PoolRef, StorageDriver } from '../storage/driver.ts';
 import { createSimStorageDriver, type SimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import { createSimHost } from './create-sim-host.ts';
-import { openPlaceholder } from './placeholder-image.ts';
+import { openPlaceholderImage } from './placeholder-image.ts';
 import { openSimStore } from './sim-state.ts';
 
 /** Stands for every program that an object could start: bgpd, knotd, apt-get, a reboot, and any that is added later. */
@@ -47,7 +47,7 @@ export async function createIsolatedHost(deps: HostDeps): Promise<Host> {
       open: (name, program, signal) => instances.open(name, { ...program, words: ['true'] }, signal),
     },
     imageStore: createImageStore({ commands, directory: places.images, holdsPlaceholders: true }),
-    openPlaceholder,
+    openPlaceholder: openPlaceholderImage,
     readFacts: (signal) => readHostFacts(commands, signal),
     findAccelerator: () => Promise.resolve('kvm'),
   };

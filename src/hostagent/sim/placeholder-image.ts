@@ -7,7 +7,7 @@ import { packTexts } from '../../base/tar/plain-files.ts';
 import type { ImageSource } from '../image/import-image.ts';
 
 /** Returns an empty image of the right type. Its digest depends on the source, so that a changed source counts as a new image. */
-export function openPlaceholder(image: Image): ImageSource {
+export function openPlaceholderImage(image: Image): ImageSource {
   const description = `a simulated placeholder for ${formatImageSource(image)}`;
   const metadata = { architecture: machine(), creation_date: 0, properties: { description } };
   const files = new Map([

@@ -6,7 +6,7 @@ import { keyInNamespaceOf, keyOf, parseKey } from '../../api/resource.ts';
 import { TenantText } from '../../api/tenant-text.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -172,7 +172,7 @@ export class BackupCommands {
     });
     try {
       const code = await session.ended;
-      await orAborted(Promise.all(streams), deadline.signal).catch(() => undefined);
+      await raceWithAbort(Promise.all(streams), deadline.signal).catch(() => undefined);
       return code === 0 ? undefined : describe(`exited with ${code}`);
     } catch (error) {
       if (signal.aborted || !deadline.signal.aborted) throw error;

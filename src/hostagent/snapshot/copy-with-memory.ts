@@ -1,5 +1,5 @@
 import { keyInNamespaceOf } from '../../api/resource.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
@@ -24,7 +24,7 @@ export async function copyWithMemory(
   const isMachine = of.kind === 'Instance' && (owner === undefined || owner.spec.type === 'virtual-machine');
   if (instances.memory === undefined || !isMachine) throw refuseStateful();
   using closure = disks.gate.close(disk, describeSnapshotJob(stored));
-  await orAborted(closure.settled, signal);
+  await raceWithAbort(closure.settled, signal);
   await instances.memory.withSaved(disk, copy, new AbortController().signal);
 }
 

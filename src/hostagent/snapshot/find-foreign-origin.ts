@@ -4,24 +4,24 @@ import { keyInNamespaceOf } from '../../api/resource.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import type { OpenLinkedSource, RemoteSource } from '../transfer/remote-source.ts';
+import type { OpenLinkedClusterDisk, RemoteSource } from '../transfer/remote-source.ts';
 import type { CrossClusterSnapshotSource, VolumeSource } from '../transfer/volume-transfer.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SnapshotOriginDeps } from './find-snapshot-origin.ts';
 
-export interface ForeignDeps extends HeldVolumeDeps, SnapshotOriginDeps {
+export interface ExternalOriginDeps extends HeldVolumeDeps, SnapshotOriginDeps {
   /** Whether the namespace may have privileged containers, and so their files. */
   readonly allowsPrivileged: (namespace: string) => boolean;
-  readonly openLinkedSource: OpenLinkedSource;
+  readonly openLinkedSource: OpenLinkedClusterDisk;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
 }
 
 /** Returns the source of a snapshot that is copied from another namespace or a linked cluster, or undefined for any other. */
-export async function findForeignOrigin(
-  deps: ForeignDeps,
+export async function findOriginOutsideNamespace(
+  deps: ExternalOriginDeps,
   snapshot: Snapshot,
   { volume }: SnapshotRef,
 ): Promise<CrossClusterSnapshotSource | undefined> {
@@ -41,7 +41,7 @@ export async function findForeignOrigin(
 }
 
 async function openLocal(
-  { clusterApi, openRemoteSource }: ForeignDeps,
+  { clusterApi, openRemoteSource }: ExternalOriginDeps,
   { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
   signal: AbortSignal,
 ): Promise<RemoteSource> {
@@ -52,7 +52,7 @@ async function openLocal(
 }
 
 async function findShape(
-  { placed, records, volumeRecords, volumes }: ForeignDeps,
+  { placed, records, volumeRecords, volumes }: ExternalOriginDeps,
   snapshot: Snapshot,
   volume: string,
 ): Promise<Pick<CrossClusterSnapshotSource, 'isDisk' | 'sizeBytes'>> {

@@ -4,7 +4,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { findDefaultFreezeLimitMs } from '../instance/backend/freeze-limit.ts';
@@ -48,7 +48,7 @@ export async function freezeWriters(
   const closures = parts.map(({ disk, stored }) =>
     stack.use(disks.gate.close(disk, describeSnapshotJob(stored))),
   );
-  await orAborted(Promise.all(closures.map(({ settled }) => settled)), signal);
+  await raceWithAbort(Promise.all(closures.map(({ settled }) => settled)), signal);
   const users = new Map<SnapshotGroupEntry, readonly string[]>();
   for (const part of parts) users.set(part, await listUsers(deps, part, signal));
   const sumDefaultsMs = (own: readonly SnapshotGroupEntry[]): number =>

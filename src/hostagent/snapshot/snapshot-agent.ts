@@ -8,7 +8,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
-import { demandOf } from '../../api/placement/demand.ts';
+import { resourceDemandOf } from '../../api/placement/demand.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
@@ -31,7 +31,7 @@ import { contentSizeOf } from '../volume/size-volume.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { refuseStateful } from './copy-with-memory.ts';
-import { findForeignOrigin, type ForeignDeps } from './find-foreign-origin.ts';
+import { findOriginOutsideNamespace, type ExternalOriginDeps } from './find-foreign-origin.ts';
 import { findOwner } from './freeze-writers.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
@@ -44,7 +44,7 @@ import {
 } from './source-disk.ts';
 import { isHostError } from '../exec/host-error.ts';
 
-export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDeps {
+export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ExternalOriginDeps {
   /** The snapshots on this member. */
   readonly snapshots: Informer<Snapshot>;
   readonly images: Pick<Informer<Image>, 'get'>;
@@ -140,7 +140,7 @@ async function keep(
     return recheckUntilStalled(stored);
   }
   const doing = describeSnapshotJob(stored);
-  const image = (await findForeignOrigin(deps, stored, place)) ?? (await findImage(deps, stored));
+  const image = (await findOriginOutsideNamespace(deps, stored, place)) ?? (await findImage(deps, stored));
   if (image === 'missing') {
     const message = `image ${stored.spec.image ?? ''} is not on this member`;
     await report(deps, stored, { status: 'False', reason: 'ImageNotHere', message }, signal);
@@ -217,7 +217,7 @@ function findSize(
   const expanded = expandWithExistingProfiles(instance, (profile) =>
     profiles.get(keyInNamespaceOf(snapshot, profile)),
   );
-  const { diskBytes, memoryBytes } = demandOf(expanded, totalmem());
+  const { diskBytes, memoryBytes } = resourceDemandOf(expanded, totalmem());
   return diskBytes === 0
     ? undefined
     : { diskBytes, spareBytes: expanded.isMachine === true ? memoryBytes : 0 };

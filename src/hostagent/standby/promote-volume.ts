@@ -5,7 +5,7 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { instanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { isVolumeStillPlacedHere } from '../volume/take-over-volume.ts';
-import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from '../volume/trash-stray-volume.ts';
+import { type TrashVolumeDeps, isStrayVolume, trashStrayVolume } from '../volume/trash-stray-volume.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 import { promoteCopy } from './promote-copy.ts';
@@ -38,7 +38,7 @@ export async function promoteVolume(
   if (!(await isVolumeStillPlacedHere(deps, stored, signal))) return underWay;
   if (record !== undefined) {
     // A copy that stayed behind may be the stray of an earlier healing. That of an unfinished move is just removed.
-    const mayBeStray = record.isMade && isLeftBehind(record, stored) && deps.trash.takesStrays();
+    const mayBeStray = record.isMade && isStrayVolume(record, stored) && deps.trash.takesStrays();
     if (mayBeStray && !(await trashStrayVolume(deps, { id: volume, record, volume: stored }, signal)))
       return underWay;
     if ((await disks.remove(volume, record.pool, signal)) === 'Done') await records.remove(volume);

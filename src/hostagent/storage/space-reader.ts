@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { DiskSpace } from '../../api/storage/disk-space.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { diskProgram } from './disk-program.ts';
 import { findRawDevice } from './raw/raw-device.ts';
@@ -42,7 +42,7 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
     const measurable = roots.filter((_, at) => devices[at] === undefined);
     const pools = [...Map.groupBy(measurable, (root) => dirname(dirname(root)))];
     const answers = await Promise.allSettled(
-      pools.map(([pool, own]) => orAborted(ask(pool, own), deadline.signal)),
+      pools.map(([pool, own]) => raceWithAbort(ask(pool, own), deadline.signal)),
     );
     return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : [])));
   };

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { stallTimeoutMs } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import { withRevert } from '../exec/revert.ts';
+import { withUndoOnFailure } from '../exec/undo-stack.ts';
 import { streamCommandOutput } from '../exec/stream-command.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { receiveCrossClusterSnapshot } from '../transfer/foreign-snapshot.ts';
@@ -13,7 +13,7 @@ import { flushStep } from './content/flush-step.ts';
 import { measureTree } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
 import { collectSubvolumes, buildListSubvolumesCommand, encodeSubvolumes } from './content/subvolumes.ts';
-import { trackCopy } from './content/track-copy.ts';
+import { trackCopyProgress } from './content/track-copy.ts';
 import { diskProgram } from './disk-program.ts';
 import {
   type PoolObservation,
@@ -28,7 +28,7 @@ import { populateVolumeTree } from './content/fill-tree.ts';
 import { readDirectoryHealth } from './health/directory-health.ts';
 import { packTree } from './content/pack-tree.ts';
 import { volumesOf } from './pool-files.ts';
-import { createPool, deletePool, allowDirectoryTraversal } from './pool-place.ts';
+import { createPool, deletePool, allowDirectoryTraversal } from './pool-directory.ts';
 import {
   classifyPoolEntries,
   findEntry,
@@ -47,7 +47,7 @@ import {
 import {
   formatOwner,
   setTreeOwner,
-  readIds,
+  readOwnerIds,
   readRecordedIdMap,
   readTreeOwnership,
   sharedVolumeIdMap,
@@ -218,7 +218,7 @@ async function createVolume(
     origin === false
       ? sharedVolumeIdMap
       : await readRecordedIdMap(files, findEntry(pool, entries, origin), signal);
-  await withRevert(async (revert) => {
+  await withUndoOnFailure(async (revert) => {
     const own = isShared === true ? sharedVolumeIdMap : await ids.take(name, Math.max(idCount, count));
     revert.add(() => ids.release(name));
     await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
@@ -254,11 +254,11 @@ async function createSnapshot(
   const name = nameSnapshot(step);
   if (entries.includes(name)) return;
   const volume = findEntry(pool, entries, step.volume);
-  const own = await readIds(deps, volume, signal);
+  const own = await readOwnerIds(deps, volume, signal);
   await withTemporaryEntry(deps, pool, { name, entries }, signal, async (draft) => {
     if (step.from === undefined) {
       const { writers = noWriters } = step;
-      using _ = trackCopy(deps, { from: volume, to: draft }, report);
+      using _ = trackCopyProgress(deps, { from: volume, to: draft }, report);
       const copy = (): Promise<void> => trees.copy(volume, draft, own, signal);
       // btrfs takes nested subvolumes one after another.
       const isAtomic = trees.hasSubvolumes !== true;
@@ -300,13 +300,13 @@ async function restoreSnapshot(
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
   await withTemporaryEntry(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
-    const taken = await readIds(deps, snapshot, signal);
+    const taken = await readOwnerIds(deps, snapshot, signal);
     // After a swap with the trash, the snapshot has the IDs of the former disk, which another container may get.
-    const present = entries.includes(step.volume) ? await readIds(deps, volume, signal) : taken;
+    const present = entries.includes(step.volume) ? await readOwnerIds(deps, volume, signal) : taken;
     const own = present.base !== taken.base && present.count >= taken.count ? present : taken;
     // The copy may share files with the tree that it replaces, unless that is kept.
     const replaced = step.keepAs === undefined && present.base === taken.base ? volume : undefined;
-    using _ = trackCopy(deps, { from: snapshot, to: draft }, report);
+    using _ = trackCopyProgress(deps, { from: snapshot, to: draft }, report);
     await trees.copy(snapshot, draft, own, signal, replaced);
     if (own !== taken) await setTreeOwner(files, own, draft, signal);
     await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);
@@ -324,7 +324,7 @@ async function rebuildVolume(
   const { entries } = await inspectPool(files, pool, signal);
   // An interrupted attempt may have renamed the volume already.
   const directory = findEntry(pool, entries, entries.includes(volume) ? volume : (keepAs ?? volume));
-  const own = await readIds(deps, directory, signal);
+  const own = await readOwnerIds(deps, directory, signal);
   await withTemporaryEntry(deps, pool, { name: volume, entries }, signal, async (draft) => {
     await populateVolumeTree(deps, pool, { from, draft, own, entries }, report, signal);
     await setTreeOwner(files, own, draft, signal);

@@ -17,7 +17,7 @@ import {
   nameSentBaseCopy,
 } from './transfer-entries.ts';
 import { withProgress } from './transfer-progress.ts';
-import { copyBase, findParentStream, nameStreamReceiveEntry } from './tree-bases.ts';
+import { copyIncrementalBase, findParentStream, nameStreamReceiveEntry } from './tree-bases.ts';
 import type { TreeStreams, TreeTransferDeps } from './tree-streams.ts';
 import { fetchCopyRequirements, type ReceiveVolumeRequest } from './volume-transfer.ts';
 
@@ -122,7 +122,8 @@ async function fillByFiles(
   const { pool, entries, entry, own } = part;
   const isNew = !entries.includes(entry) && !entries.includes(namePartlyReceivedEntry(entry));
   // The files of a snapshot are written in place and compared only by size and time, so they need an empty directory.
-  const isFirst = isNew && !(part.snapshot === undefined && (await copyBase(deps, part, directory, signal)));
+  const isFirst =
+    isNew && !(part.snapshot === undefined && (await copyIncrementalBase(deps, part, directory, signal)));
   if (isFirst) await trees.make(directory, signal, part.disk !== undefined);
   else if (entries.includes(entry)) {
     // The existing tree is reused, because most of it is still current.

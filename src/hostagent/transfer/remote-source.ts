@@ -23,7 +23,7 @@ export type OpenRemoteSource = (
 ) => RemoteSource;
 
 /** Opens a disk in a linked cluster, through any of its members that responds. */
-export type OpenLinkedSource = (
+export type OpenLinkedClusterDisk = (
   link: string,
   resource: Resource<KubernetesObject>,
   of: ObjectMeta,

@@ -62,7 +62,7 @@ export async function* sendTree(
     );
     if (call.kind === 'stream')
       yield* streamCommandOutput(deps.sessions, describeStream(deps, sent, directory, call), signal, input);
-    else yield* answerFilesCall(deps, { pool, directory, call, input }, signal);
+    else yield* serveFileTransferCall(deps, { pool, directory, call, input }, signal);
   }
 }
 
@@ -116,7 +116,7 @@ interface FilesAsked {
   readonly input: Readable | undefined;
 }
 
-export async function* answerFilesCall(
+export async function* serveFileTransferCall(
   deps: OwnerTools & { readonly sessions: SessionRunner },
   asked: FilesAsked,
   signal: AbortSignal,

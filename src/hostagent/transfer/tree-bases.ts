@@ -46,7 +46,7 @@ export async function findParentStream(
 }
 
 /** Copies the nearest base to the directory. Returns false, and leaves no directory, if there is none or that fails. */
-export async function copyBase(
+export async function copyIncrementalBase(
   { trees }: TreeDriverDeps,
   { pool, entries, bases, own }: Search & { readonly own: IdMap },
   directory: string,

@@ -8,7 +8,7 @@ import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId } from './volume-id.ts';
 
 /** An orphan: a volume without an object, in a shared pool that this member manages. */
-export interface Orphan {
+export interface OrphanedVolume {
   readonly pool: string;
   readonly id: string;
 }
@@ -23,7 +23,7 @@ export interface OrphanDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'
 /** Reports the orphan as a stray, and removes it once a user has discarded it. Returns false while that is under way. */
 export async function reconcileOrphanedVolume(
   deps: OrphanDeps,
-  { pool, id }: Orphan,
+  { pool, id }: OrphanedVolume,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { disks, strays } = deps;

@@ -3,7 +3,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume, StorageVolumeRestore } from '../../api/generated/storage-volume.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -85,7 +85,7 @@ export async function restoreVolume(
       wake,
       async around(work, until) {
         using closure = deps.disks.gate.close(path, doing);
-        await orAborted(closure.settled, until);
+        await raceWithAbort(closure.settled, until);
         // An instance started meanwhile, so skip the restore. The next reconcile reports that the volume is in use.
         if ((await listVolumeUsers(deps.instances, path, until)).length > 0) return;
         // Forget the recorded size limit, so that it is reapplied: a failed or withdrawn restore may have removed it.

@@ -3,7 +3,7 @@ import type { InstanceStatusSwap } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { type AgentTools, commitStatus } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { RecordStore } from '../record-store.ts';
@@ -32,7 +32,7 @@ export async function swapVolume(
   // No instance starts with a volume that is not ready. The gate waits for the starts that are already planned.
   if (findCondition(stored.status, readyCondition)?.reason !== underWay.reason) return underWay;
   using closure = disks.gate.close(path, swappingDiskMessage);
-  await orAborted(closure.settled, signal);
+  await raceWithAbort(closure.settled, signal);
   if ((await listVolumeUsers(instances, path, signal)).length > 0)
     return { ...underWay, message: `${swappingDiskMessage}: waiting until no instance runs with it` };
   const id = volumeIdOf(stored);

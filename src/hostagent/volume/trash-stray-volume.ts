@@ -13,7 +13,7 @@ export interface TrashVolumeDeps extends Pick<AgentTools, 'memberName'> {
 }
 
 /** Whether a healing or a swap has left these files behind, with writes that no other member has. */
-export function isLeftBehind(
+export function isStrayVolume(
   { arrivesWith, epoch = 0, isDiscarded }: VolumeRecord,
   volume: StorageVolume | undefined,
 ): boolean {

@@ -15,9 +15,13 @@ import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, receiverTagOf } from '../transfer/volume-transfer.ts';
 import { toLiveMigratedVolume } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
-import { reconcileOrphanedVolume, type Orphan, type OrphanDeps } from './reconcile-orphaned-volume.ts';
+import {
+  reconcileOrphanedVolume,
+  type OrphanedVolume,
+  type OrphanDeps,
+} from './reconcile-orphaned-volume.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
-import { type TrashVolumeDeps, isLeftBehind, trashStrayVolume } from './trash-stray-volume.ts';
+import { type TrashVolumeDeps, isStrayVolume, trashStrayVolume } from './trash-stray-volume.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeShapeOf } from './size-volume.ts';
@@ -30,7 +34,7 @@ interface VolumeCopiesDeps extends AgentTools, OrphanDeps, TrashVolumeDeps {
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
   readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
-  readonly listOrphans: () => readonly Orphan[];
+  readonly listOrphans: () => readonly OrphanedVolume[];
   readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
   /** Schedules a call of `removeUnneeded`. */
   readonly wake: (key: string) => void;
@@ -180,7 +184,7 @@ export class VolumeCopies {
     if (record === undefined) return;
     if (record.isDiscarded !== true) {
       if (record.arrivesWith !== undefined) return;
-      if ((record.epoch ?? 0) >= epoch || isLeftBehind(record, volume))
+      if ((record.epoch ?? 0) >= epoch || isStrayVolume(record, volume))
         throw new HostError(
           'InUse',
           `its pool ${record.pool} has a copy ${id} that may be newer than the volume`,
@@ -209,7 +213,7 @@ export class VolumeCopies {
         !isVolumeOpenedByMoveTarget(carrier?.status?.move, named.name, memberName) &&
         this.#letGo(id, pool, signal)
       );
-    const isStray = volume?.status?.member !== memberName && isLeftBehind(record, volume);
+    const isStray = volume?.status?.member !== memberName && isStrayVolume(record, volume);
     const verdict = isStray
       ? 'unknown'
       : evaluateVolumeCopy(record, volume, carrier?.status?.move, memberName);

@@ -92,7 +92,7 @@ function describeToken(
   secret: string,
   https?: HttpsFacts,
 ): LxdOperation {
-  return showToken(call, metadata, 'Certificate add token', {
+  return toLxdTokenOperation(call, metadata, 'Certificate add token', {
     request: { name: trustToken?.name ?? metadata.name, type: 'client', token: true },
     secret,
     expiresAt: trustToken?.expiresAt ?? '',
@@ -102,7 +102,7 @@ function describeToken(
 }
 
 /** The uid of the token's object is the operation's ID, so every member lists the token, also after a restart. */
-export function showToken(
+export function toLxdTokenOperation(
   call: Call,
   object: ObjectMeta,
   description: string,

@@ -13,9 +13,9 @@ import { findNewDuplicateNics } from '../../api/network/duplicate-nics.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import {
-  showInstance,
-  showStatus,
-  showWritableFields,
+  toLxdInstance,
+  toLxdStatus,
+  toLxdWritableFields,
   type ReferencedObjects,
 } from '../../lxd/views/instance-view.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
@@ -81,7 +81,7 @@ export async function changeInstance(call: Call): Promise<Reply> {
 async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
   const around =
     isPatch && isSelfContained(call, body) ? nothingAround : await readRelatedObjects(call, [stored]);
-  const shown = showWritableFields(stored, around);
+  const shown = toLxdWritableFields(stored, around);
   checkEtag(call, etagOf(shown));
   const kept = isPatch ? shown : undefined;
   const ephemeral = body.flag('ephemeral') ?? kept?.ephemeral ?? false;
@@ -93,7 +93,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   if ((body.text('architecture') ?? shown.architecture) !== shown.architecture)
     throw notSupported('A change of the architecture');
   body.finish(readOnlyFields);
-  refuseVolatile(call, wanted.config, showInstance(stored, around).config);
+  refuseVolatile(call, wanted.config, toLxdInstance(stored, around).config);
   const changed = await writeInstance(call, stored, wanted, { around, shown });
   if (around === nothingAround) return changed;
   // Check here for two NICs with one DNS name on a network. LXD rejects them, but Muster's own admission allows them.
@@ -225,5 +225,5 @@ export async function deleteInstance(call: Call): Promise<Reply> {
 }
 
 export function isUp(instance: Instance): boolean {
-  return !['Error', 'Stopped'].includes(showStatus(instance).status);
+  return !['Error', 'Stopped'].includes(toLxdStatus(instance).status);
 }

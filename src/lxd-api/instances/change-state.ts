@@ -10,7 +10,7 @@ import {
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { showStatus } from '../../lxd/views/instance-view.ts';
+import { toLxdStatus } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
@@ -101,7 +101,7 @@ function readChange(body: Body): StateChange {
 }
 
 function isConcerned(instance: Instance, { action }: StateChange): boolean {
-  const { status } = showStatus(instance);
+  const { status } = toLxdStatus(instance);
   // An instance that keeps failing to start shows as stopped, but a stop must still end its retries.
   return (
     (actions[action].from as readonly string[]).includes(status) || (action === 'stop' && shouldRun(instance))
@@ -117,7 +117,7 @@ async function applyStateChange(call: Call, instance: Instance, change: StateCha
 }
 
 function describeRefusal(instance: Instance, action: StateChange['action']): string {
-  const { status } = showStatus(instance);
+  const { status } = toLxdStatus(instance);
   if (action === 'freeze' && status === 'Frozen') return 'The container is already frozen';
   return action === 'unfreeze' && status === 'Running'
     ? 'The container is already running'

@@ -3,7 +3,7 @@ import { instances } from '../../api/generated/resources.ts';
 import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import { showWritableFields } from '../../lxd/views/instance-view.ts';
+import { toLxdWritableFields } from '../../lxd/views/instance-view.ts';
 import { pickVerbatimAnnotations } from '../../lxd/views/spellings.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { createdByAnnotation } from '../../operations/step.ts';
@@ -80,7 +80,7 @@ async function describeCopy(
     spec: { ...original.spec, ...empty.spec, running: false },
   };
   const around = await readRelatedObjects(call, [like]);
-  const shown = showWritableFields(like, around);
+  const shown = toLxdWritableFields(like, around);
   const wanted = {
     ...readConfigAndDevices(body, shown),
     ephemeral: body.flag('ephemeral') ?? false,

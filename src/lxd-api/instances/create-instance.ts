@@ -10,7 +10,7 @@ import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
-import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, toLxdConfig } from '../../lxd/views/config-view.ts';
 import type { ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
@@ -139,7 +139,7 @@ function stayStoppedAfterPoweroff(instance: Instance, { profiles }: ReferencedOb
   );
   if (boot?.restartPolicy !== undefined || isInherited) return instance;
   const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };
-  return annotateVerbatimConfig(instanceRules, { ...instance, spec }, showConfig(instanceRules, instance));
+  return annotateVerbatimConfig(instanceRules, { ...instance, spec }, toLxdConfig(instanceRules, instance));
 }
 
 /** Deletes the instance if its creation fails, as LXD does. An instance that has its disk but cannot start is kept. */

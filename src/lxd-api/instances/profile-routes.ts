@@ -4,7 +4,11 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import { defaultNamespace, defaultProfile } from '../../api/names.ts';
 import { isSharing } from '../../api/sharing.ts';
-import { showProfile, type ConfigAndDevices, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
+import {
+  toLxdProfile,
+  type ConfigAndDevices,
+  type ReferencedObjects,
+} from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
@@ -16,7 +20,7 @@ import { hideDevices, splitHiddenDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-related-objects.ts';
 import { readConfigAndDevices, readOnlyFields, writeConfigAndDevices } from './write-config-and-devices.ts';
-import { buildObject, remove } from '../resources/writes.ts';
+import { buildObject, deleteObject } from '../resources/writes.ts';
 
 export const profileRoutes: RouteGroup = {
   extensions: ['profile_usedby', 'profiles_all_projects'],
@@ -34,7 +38,7 @@ export const profileRoutes: RouteGroup = {
 const deletionMs = 20_000;
 
 function viewProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): ConfigAndDevices {
-  const layer = showProfile(profile, around);
+  const layer = toLxdProfile(profile, around);
   return { ...layer, devices: splitHiddenDevices(profile, layer.devices).shown };
 }
 
@@ -108,7 +112,7 @@ async function changeProfile(call: Call): Promise<Reply> {
     const layer = readConfigAndDevices(body, call.request.method === 'PATCH' ? shown : undefined);
     body.finish(readOnlyFields);
     const hasRoot = Object.values(layer.devices).some(({ path }) => path === '/');
-    const hidden = hasRoot ? {} : splitHiddenDevices(stored, showProfile(stored, around).devices).hidden;
+    const hidden = hasRoot ? {} : splitHiddenDevices(stored, toLxdProfile(stored, around).devices).hidden;
     const written = await writeConfigAndDevices(
       call,
       stored,
@@ -152,7 +156,7 @@ async function deleteProfile(call: Call): Promise<Reply> {
     throw new LxdError(403, 'The "default" profile cannot be deleted');
   // The API would accept the deletion, and defer it until the profile is unused.
   if (listUsers(profile).length > 0) throw new LxdError(400, 'Profile is currently in use');
-  await remove(call, profiles, profile);
+  await deleteObject(call, profiles, profile);
   await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
   return syncResponse();
 }

@@ -4,13 +4,13 @@ import { instances, members, networks, snapshots } from '../../api/generated/res
 import { keyInNamespaceOf, keyOf, resourcePath } from '../../api/resource.ts';
 import {
   selectShownSnapshots,
-  showInstance,
-  showSnapshot,
-  showWritableFields,
+  toLxdInstance,
+  toLxdSnapshot,
+  toLxdWritableFields,
   type InstanceView,
   type ReferencedObjects,
 } from '../../lxd/views/instance-view.ts';
-import { showState, type Usage } from '../../lxd/views/state-view.ts';
+import { toLxdInstanceState, type Usage } from '../../lxd/views/state-view.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { Call } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
@@ -19,7 +19,7 @@ import { listIfAllowed, listObjects } from '../objects.ts';
 import { syncResponse, type Reply } from '../reply.ts';
 import { getInstance, isInCollection, readRelatedObjects } from './read-related-objects.ts';
 import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
-import { showBackup } from '../streams/backups.ts';
+import { toLxdBackup } from '../streams/backups.ts';
 
 /** If a member does not answer in this time, only the usage of its instances is omitted. */
 const usageMs = 5_000;
@@ -30,7 +30,7 @@ export async function listInstances(given: Call): Promise<Reply> {
   const all = (await listObjects(call, instances)).filter((one) => isInCollection(call, one));
   const around = await readRelatedObjects(call, all);
   const views =
-    call.recursion > 1 ? await showFull(call, all, around) : all.map((one) => showInstance(one, around));
+    call.recursion > 1 ? await showFull(call, all, around) : all.map((one) => toLxdInstance(one, around));
   return replyWithList(call, views, ({ name, project }) => pathOf([call.collection, name], project));
 }
 
@@ -38,8 +38,8 @@ export async function readInstance(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const around = await readRelatedObjects(call, [instance]);
   const [view] =
-    call.recursion > 0 ? await showFull(call, [instance], around) : [showInstance(instance, around)];
-  return syncResponse(view, etagOf(showWritableFields(instance, around)));
+    call.recursion > 0 ? await showFull(call, [instance], around) : [toLxdInstance(instance, around)];
+  return syncResponse(view, etagOf(toLxdWritableFields(instance, around)));
 }
 
 export async function readState(call: Call): Promise<Reply> {
@@ -50,7 +50,7 @@ export async function readState(call: Call): Promise<Reply> {
     readNetworks(call),
   ]);
   return syncResponse(
-    showState(instance, showInstance(instance, around), usages.get(instance.metadata.uid), lans),
+    toLxdInstanceState(instance, toLxdInstance(instance, around), usages.get(instance.metadata.uid), lans),
   );
 }
 
@@ -72,13 +72,13 @@ async function showFull(
     keyInNamespaceOf(one, one.spec.of.name),
   );
   return all.map((instance) => {
-    const view = showInstance(instance, around);
-    const state = showState(instance, view, usages.get(instance.metadata.uid), lans);
+    const view = toLxdInstance(instance, around);
+    const state = toLxdInstanceState(instance, view, usages.get(instance.metadata.uid), lans);
     return {
       ...view,
       state,
-      snapshots: byInstance.get(keyOf(instance))?.map((one) => showSnapshot(one, instance, around)) ?? null,
-      backups: backups.get(keyOf(instance))?.map(showBackup) ?? null,
+      snapshots: byInstance.get(keyOf(instance))?.map((one) => toLxdSnapshot(one, instance, around)) ?? null,
+      backups: backups.get(keyOf(instance))?.map(toLxdBackup) ?? null,
     };
   });
 }

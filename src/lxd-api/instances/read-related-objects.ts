@@ -11,7 +11,7 @@ import {
 import { instanceType } from '../../api/defaults.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { TranslationContext } from '../../lxd/forms/lxd-form.ts';
-import { showProfile, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
+import { toLxdProfile, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import type { Call } from '../call.ts';
 import { getObject, listIfAllowed } from '../objects.ts';
 import { notFound } from '../reply.ts';
@@ -39,7 +39,7 @@ export async function readRelatedObjects(
   ]);
   const poolsOfVolumes = await readPoolsOfVolumes(call, [...shown, ...allProfiles]);
   return {
-    profiles: new Map(allProfiles.map((one) => [keyOf(one), showProfile(one, { poolsOfVolumes })])),
+    profiles: new Map(allProfiles.map((one) => [keyOf(one), toLxdProfile(one, { poolsOfVolumes })])),
     images: new Map(allImages.map((one) => [keyOf(one), one])),
     poolsOfVolumes,
   };

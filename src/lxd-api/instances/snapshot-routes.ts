@@ -8,7 +8,7 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { chooseName, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { nowUpperBound } from '../../base/clock.ts';
-import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
+import { selectShownSnapshots, toLxdInstance, toLxdSnapshot } from '../../lxd/views/instance-view.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call, StartOperationOptions, Route } from '../call.ts';
@@ -17,7 +17,7 @@ import { checkEtag, etagOf } from '../etag.ts';
 import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
-import { create, waitUntilReady, deleteAfterFailure, remove } from '../resources/writes.ts';
+import { createObject, waitUntilReady, deleteAfterFailure, deleteObject } from '../resources/writes.ts';
 import { diskTimeoutMs, resourcesOf, startInstanceOperation } from './follow.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { readOnlyFields } from './write-config-and-devices.ts';
@@ -51,7 +51,7 @@ async function listViews(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const around = await readRelatedObjects(call, [instance]);
   const views = (await listSnapshots(call, instance)).map((snapshot) =>
-    showSnapshot(snapshot, instance, around),
+    toLxdSnapshot(snapshot, instance, around),
   );
   return replyWithList(call, views, ({ name }) =>
     pathOf([call.collection, instance.metadata.name, 'snapshots', name], call.namespace),
@@ -62,7 +62,7 @@ async function readSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   const around = await readRelatedObjects(call, [instance]);
-  return syncResponse(showSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
+  return syncResponse(toLxdSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
 }
 
 async function createSnapshot(call: Call): Promise<Reply> {
@@ -80,7 +80,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
     body.text('expires_at') === undefined ? await readDefaultExpiry(call, instance) : readExpiry(body);
   body.finish(body.json['disk_volumes_mode'] === 'root' ? ['disk_volumes_mode'] : []);
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
-  const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
+  const created = await createObject(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
   return startInstanceOperation(call, instance, 'Snapshotting instance', (lasting) =>
     followSnapshot(lasting, created),
   );
@@ -104,7 +104,7 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
 
 /** In LXD `snapshots.expiry` also applies to a snapshot that is taken by hand. */
 async function readDefaultExpiry(call: Call, instance: Instance): Promise<string | undefined> {
-  const expiry = showInstance(instance, await readRelatedObjects(call, [instance])).expanded_config[
+  const expiry = toLxdInstance(instance, await readRelatedObjects(call, [instance])).expanded_config[
     'snapshots.expiry'
   ];
   const endMs = expiry === undefined ? undefined : addDuration(nowUpperBound(call.clock), expiry);
@@ -149,7 +149,7 @@ export async function renameSnapshot(
 ): Promise<Reply> {
   const name = nameSnapshotOf(of, checkName('snapshot', given));
   await requireFreeName(call, snapshots, name, `Name "${given ?? ''}" already in use`);
-  const renamed = await create(call, snapshots, { name }, { spec: { of, replaces: metadata.name } });
+  const renamed = await createObject(call, snapshots, { name }, { spec: { of, replaces: metadata.name } });
   return call.startOperation({
     description: 'Renaming snapshot',
     resources,
@@ -163,7 +163,7 @@ export async function renameSnapshot(
 async function deleteSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
-  await remove(call, snapshots, snapshot);
+  await deleteObject(call, snapshots, snapshot);
   return startInstanceOperation(call, instance, 'Deleting snapshot', async (lasting) => {
     await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
   });

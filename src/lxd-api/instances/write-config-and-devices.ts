@@ -12,7 +12,7 @@ import { instanceRules, profileRules } from '../../lxd/instance-settings.ts';
 import { flag } from '../../lxd/key-tables.ts';
 import type { LxdDevices, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { writeConfig } from '../../lxd/views/config-view.ts';
-import { showDevices, writeDevices } from '../../lxd/views/device-view.ts';
+import { toLxdDevices, writeDevices } from '../../lxd/views/device-view.ts';
 import {
   findPoolFor,
   type ConfigAndDevices,
@@ -24,7 +24,7 @@ import type { Call } from '../call.ts';
 import { findObject, listIfAllowed } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { readTranslationContext } from './read-related-objects.ts';
-import { create } from '../resources/writes.ts';
+import { createObject } from '../resources/writes.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { autoGrantsHostAccess } from './grants.ts';
@@ -78,7 +78,7 @@ export async function writeConfigAndDevices<T extends Instance | Profile>(
     config,
   );
   const findPool = findPoolFor(object, around);
-  if (isDeepStrictEqual(showDevices(object, findPool), devices)) return configured;
+  if (isDeepStrictEqual(toLxdDevices(object, findPool), devices)) return configured;
   await providePointToPoint(call, devices);
   const site = await readTranslationContext(call);
   const resolve = await readDeviceResolver(call, object, devices, site);
@@ -117,7 +117,7 @@ async function providePointToPoint(call: Call, devices: ConfigAndDevices['device
   if (call.server.listNetworks().some(({ spec }) => spec.type === 'p2p')) return;
   const granting = [...call.server.listGrantingNamespaces()];
   const spec = { type: 'p2p', namespaces: granting.includes('*') ? undefined : granting } as const;
-  await create(call, networks, { name: 'p2p' }, { spec }).catch(ignoreReasons('AlreadyExists'));
+  await createObject(call, networks, { name: 'p2p' }, { spec }).catch(ignoreReasons('AlreadyExists'));
 }
 
 /** `shown` is absent for a new instance. Fields that equal it are not written, so they stay unset. */

@@ -15,7 +15,7 @@ const snapshot = {
   expirySeconds: [10, 'int'],
 } as const;
 
-export const header = {
+export const migrationHeaderSchema = {
   transport: [1, 'int'],
   criu: [2, 'int'],
   idmap: [
@@ -31,13 +31,13 @@ export const header = {
   hardLinks: [7_001, 'bool'],
 } as const;
 
-export const verdict = { success: [1, 'bool'], message: [2, 'string'] } as const;
+export const migrationResultSchema = { success: [1, 'bool'], message: [2, 'string'] } as const;
 
-export type Header = Message<typeof header>;
+export type MigrationHeader = Message<typeof migrationHeaderSchema>;
 export type OfferedSnapshot = Message<typeof snapshot>;
 
 /** Asks for rsync, which every storage driver of LXD can fall back to. */
-export const ownTransport = {
+export const rsyncTransport = {
   transport: 0,
   rsync: { xattrs: true, delete: true, bidirectional: true },
   hardLinks: true,

@@ -4,7 +4,7 @@ import type { WebSocket } from 'ws';
 import type { Instance } from '../../api/generated/instance.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { decodeMessage, encodeMessage } from '../../base/protobuf-message.ts';
 import { repeat } from '../../base/repeat.ts';
@@ -13,13 +13,13 @@ import type { Call, StartOperationOptions } from '../call.ts';
 import { LxdError, type Reply } from '../reply.ts';
 import { openSession } from '../streams/subresource.ts';
 import { Websockets } from '../streams/websockets.ts';
-import { header, verdict, type Header } from './messages.ts';
+import { migrationHeaderSchema, migrationResultSchema, type MigrationHeader } from './messages.ts';
 
 /** The other server of a migration. */
-export interface Peer {
+export interface MigrationPeer {
   /** The peer's migration offer, or its response to ours. */
-  readonly header: () => Promise<Header>;
-  readonly send: (own: Header) => void;
+  readonly header: () => Promise<MigrationHeader>;
+  readonly send: (own: MigrationHeader) => void;
   /** Connects an rsync subresource to the peer, for one disk or snapshot. */
   readonly sync: (path: string) => Promise<void>;
   /** Resolves when a target has stored everything. */
@@ -36,12 +36,12 @@ const causeMs = 1_000;
 export function startMigration(
   call: Call,
   order: Pick<StartOperationOptions, 'description' | 'resources'>,
-  work: (call: Call, peer: Peer) => Promise<void>,
+  work: (call: Call, peer: MigrationPeer) => Promise<void>,
 ): Reply {
   const { clock } = call;
   const sockets = new Websockets(['control', 'fs']);
   const failed = new AbortController();
-  const theirs = Promise.withResolvers<Header>();
+  const theirs = Promise.withResolvers<MigrationHeader>();
   const confirmed = Promise.withResolvers<undefined>();
   // A text message ends each run of rsync, and the next one's data may follow at once.
   const messages = new PassThrough({ objectMode: true });
@@ -54,11 +54,11 @@ export function startMigration(
 
   function readControl(bytes: Buffer): void {
     try {
-      const { success, message } = decodeMessage(verdict, bytes);
+      const { success, message } = decodeMessage(migrationResultSchema, bytes);
       // Only its position identifies the header: LXD after 5.0.2 and Incus report success without a message.
       if (!hasHeader && message === undefined) {
         hasHeader = true;
-        theirs.resolve(decodeMessage(header, bytes));
+        theirs.resolve(decodeMessage(migrationHeaderSchema, bytes));
       } else if (success === true) confirmed.resolve(undefined);
       else fail(`The other server failed: ${sanitizeAndTruncateLine(message ?? 'it gave no reason', 1_000)}`);
     } catch {
@@ -88,8 +88,8 @@ export function startMigration(
     const stdout = sockets.writeTo('fs', touch);
     const program = await openSession(moving, path, { stdin, stdout, stderr: sockets.writeTo('') });
     try {
-      await orAborted(program.ended, moving.signal);
-      await orAborted(Promise.all([finished(stdout.end()), finished(stdin.resume())]), moving.signal);
+      await raceWithAbort(program.ended, moving.signal);
+      await raceWithAbort(Promise.all([finished(stdout.end()), finished(stdin.resume())]), moving.signal);
     } catch (error) {
       await clock.sleep(causeMs, moving.signal).catch(() => undefined);
       const causes = new Set([error, failed.signal.reason ?? error].map(describeError));
@@ -120,14 +120,14 @@ export function startMigration(
       try {
         await sockets.awaitRequired(moving, connectMs);
         await work(moving, {
-          header: () => orAborted(theirs.promise, signal),
-          send: (own) => tell(encodeMessage(header, own)),
+          header: () => raceWithAbort(theirs.promise, signal),
+          send: (own) => tell(encodeMessage(migrationHeaderSchema, own)),
           sync: (path) => sync(moving, path),
-          confirmed: () => orAborted(confirmed.promise, signal),
+          confirmed: () => raceWithAbort(confirmed.promise, signal),
         });
-        tell(encodeMessage(verdict, { success: true, message: '' }));
+        tell(encodeMessage(migrationResultSchema, { success: true, message: '' }));
       } catch (error) {
-        tell(encodeMessage(verdict, { success: false, message: describeError(error) }));
+        tell(encodeMessage(migrationResultSchema, { success: false, message: describeError(error) }));
         throw error;
       } finally {
         stopChecking();

@@ -4,13 +4,13 @@ import type { RsyncOptions } from '../../api/instance/incoming.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
-import type { IncomingSnapshot } from '../../restore/run-reception.ts';
+import type { IncomingSnapshot } from '../../restore/receive-instance.ts';
 import { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { readRelatedObjects } from '../instances/read-related-objects.ts';
 import { readConfigAndDevices, readProfiles, writeInstance } from '../instances/write-config-and-devices.ts';
 import { checkName } from '../objects.ts';
-import type { Header, OfferedSnapshot } from './messages.ts';
+import type { MigrationHeader, OfferedSnapshot } from './messages.ts';
 
 export interface PlannedSnapshot extends IncomingSnapshot {
   /** The snapshot's name on the other server. */
@@ -24,7 +24,7 @@ const maxSnapshots = 1_000;
 export async function planSnapshots(
   call: Call,
   instance: Instance,
-  offer: Header,
+  offer: MigrationHeader,
 ): Promise<PlannedSnapshot[]> {
   const { rsync = {}, snapshots = [] } = offer;
   if (!rsync.xattrs || !rsync.delete || !rsync.bidirectional)

@@ -5,7 +5,7 @@ import {
   refreshExistingInstance,
   receiveNewInstance,
   type Sender,
-} from '../../restore/run-reception.ts';
+} from '../../restore/receive-instance.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { refuseSnapshotProfiles } from '../instances/copy-instance.ts';
@@ -14,7 +14,7 @@ import { grantNewHostAccess, revokeAutomaticGrant } from '../instances/grants.ts
 import { listSnapshots } from '../instances/snapshot-routes.ts';
 import type { Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
-import { ownTransport } from './messages.ts';
+import { rsyncTransport } from './messages.ts';
 import { requireCopyable, startMigration } from './peer.ts';
 import { planSnapshots, readIdmap, type PlannedSnapshot } from './read-offer.ts';
 
@@ -39,7 +39,7 @@ export async function receiveInstance(
       snapshots: await planSnapshots(moving, draft, offer),
       begin(wanted) {
         const snapshotNames = wanted.map(({ offered }) => offered);
-        peer.send({ ...ownTransport, criu, snapshotNames, refresh: existing !== undefined });
+        peer.send({ ...rsyncTransport, criu, snapshotNames, refresh: existing !== undefined });
       },
       async write(snapshot) {
         const query = formatRsyncQuery({ hardLinks, ...readIdmap((snapshot ?? offer).idmap) });

@@ -7,7 +7,7 @@ import { resourcePath } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
-import { showSnapshot, showStatus } from '../../lxd/views/instance-view.ts';
+import { toLxdSnapshot, toLxdStatus } from '../../lxd/views/instance-view.ts';
 import {
   removeTemporarySnapshots,
   takeTemporarySnapshot,
@@ -21,7 +21,7 @@ import { requireHostAccessGranted } from '../instances/grants.ts';
 import { readRelatedObjects } from '../instances/read-related-objects.ts';
 import { formatJson, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
-import { ownTransport, type OfferedSnapshot } from './messages.ts';
+import { rsyncTransport, type OfferedSnapshot } from './messages.ts';
 import { requireCopyable, startMigration } from './peer.ts';
 
 const architectures: Readonly<Record<string, number>> = { x86_64: 2, aarch64: 4 };
@@ -39,10 +39,10 @@ export async function sendInstance(
   const sent = all.filter(
     ({ metadata, status }) => status?.takenAt && metadata.annotations?.[exportedAnnotation] === undefined,
   );
-  const offered = sent.map((one) => describeSnapshot(showSnapshot(one, instance, around)));
+  const offered = sent.map((one) => describeSnapshot(toLxdSnapshot(one, instance, around)));
   const order = { description: 'Migrating instance', resources: resourcesOf(call, instance.metadata.name) };
   return startMigration(call, order, async (moving, peer) => {
-    peer.send({ ...ownTransport, snapshots: offered, snapshotNames: offered.map(({ name = '' }) => name) });
+    peer.send({ ...rsyncTransport, snapshots: offered, snapshotNames: offered.map(({ name = '' }) => name) });
     const { refresh, snapshotNames, hardLinks = false } = await peer.header();
     const query = { rsync: 'send', ...formatRsyncQuery({ hardLinks }) };
     const send = ({ metadata }: Snapshot): Promise<void> =>
@@ -50,7 +50,7 @@ export async function sendInstance(
     for (const [index, one] of sent.entries())
       if (refresh !== true || snapshotNames?.includes(offered[index]?.name ?? '')) await send(one);
     if (only !== undefined) await send(only);
-    else if (showStatus(instance).status === 'Stopped')
+    else if (toLxdStatus(instance).status === 'Stopped')
       await peer.sync(subresourcePath(instance.metadata, 'files', query));
     else {
       const job = startJob(moving, 'copy');
@@ -62,7 +62,7 @@ export async function sendInstance(
   });
 }
 
-function describeSnapshot(view: ReturnType<typeof showSnapshot>): OfferedSnapshot {
+function describeSnapshot(view: ReturnType<typeof toLxdSnapshot>): OfferedSnapshot {
   const shown = JSON.parse(formatJson(view)) as typeof view; // with the names that LXD's clients know
   const toPairs = (values: LxdConfigMap) => Object.entries(values).map(([key, value]) => ({ key, value }));
   const toSeconds = (time: string): number => Math.floor(Math.max(0, Date.parse(time)) / 1_000);

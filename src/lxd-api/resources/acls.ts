@@ -10,7 +10,7 @@ import { translateRules } from '../../lxd/forms/network-forms.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
 import { propagateRename } from '../../runtime/propagate-rename.ts';
 import type { Body } from '../body.ts';
@@ -21,7 +21,7 @@ import { changeObject, checkName, findObject, getObject, listIfAllowed, listObje
 import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
 import { listUsedByEntries, usedByOf, type UsedByEntry } from './users.ts';
-import { buildObject, create, deleteAfterFailure, removeAndWait } from './writes.ts';
+import { buildObject, createObject, deleteAfterFailure, removeAndWait } from './writes.ts';
 
 interface Users {
   readonly layers: readonly UsedByEntry[];
@@ -106,7 +106,7 @@ async function renameAcl(call: Call): Promise<Reply> {
   const name = await checkNewName(call, body);
   body.finish();
   const { annotations = {}, labels = {} } = acl.metadata;
-  const renamed = await create(call, networkACLs, { name, annotations, labels }, { spec: acl.spec });
+  const renamed = await createObject(call, networkACLs, { name, annotations, labels }, { spec: acl.spec });
   await removeAndWait(call, networkACLs, acl).catch(async (error: unknown) => {
     await deleteAfterFailure(call, networkACLs, renamed);
     throw error;
@@ -134,7 +134,7 @@ function viewAcl(acl: NetworkACL, users: Users) {
     name,
     project,
     description: acl.spec.description ?? '',
-    config: showConfig(userKeyRules, acl),
+    config: toLxdConfig(userKeyRules, acl),
     egress: showRules(acl, 'egress'),
     ingress: showRules(acl, 'ingress'),
     used_by: [

@@ -17,7 +17,7 @@ import { withoutEmptyFields } from '../../lxd/acl-rule.ts';
 import { formatForwardPort, readForwardPorts } from '../../lxd/forward-ports.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { userKeyRules } from '../../lxd/network-settings.ts';
-import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
 import { waitForCondition } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
@@ -161,7 +161,7 @@ function viewForward(group: Group) {
   return {
     listen_address: first.spec.listenAddress,
     description: first.spec.description ?? '',
-    config: { ...showConfig(userKeyRules, first), ...(whole && { target_address: showTargets(whole) }) },
+    config: { ...toLxdConfig(userKeyRules, first), ...(whole && { target_address: showTargets(whole) }) },
     ports: group.flatMap(showPorts).map((port) => ({ ...blankPort, ...port })),
     location: '',
   };

@@ -9,7 +9,7 @@ import { networkForm } from '../../lxd/forms/network-forms.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { formatSetting, networkRules, withSettings } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { annotateVerbatimConfig, showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import type { Call } from '../call.ts';
 import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
@@ -62,8 +62,8 @@ function showOwn({ spec }: Network, member: string | undefined): LxdConfigMap {
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));
 }
 
-export function showNetworkConfig(network: Network, member: string | undefined): LxdConfigMap {
-  const written = splitConfig(showConfig(networkRules, network), musterKeys).shared;
+export function toLxdNetworkConfig(network: Network, member: string | undefined): LxdConfigMap {
+  const written = splitConfig(toLxdConfig(networkRules, network), musterKeys).shared;
   const acls = written[aclKey]?.replaceAll(`${defaultNamespace}/`, '');
   return { ...written, ...showChosen(network), ...showOwn(network, member), ...(acls && { [aclKey]: acls }) };
 }
@@ -114,7 +114,7 @@ export function writeNetworkConfig(
   const [ownKey] = Object.keys(own);
   if (member === undefined && ownKey !== undefined)
     throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
-  const written = showConfig(networkRules, stored);
+  const written = toLxdConfig(networkRules, stored);
   const chosen = showChosen(stored);
   // A value that the cluster chose is not written to the spec when the client sends it back unchanged.
   const given = Object.entries(shared).map(

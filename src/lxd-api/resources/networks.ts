@@ -25,7 +25,7 @@ import {
   buildNetwork,
   memberSpecificNetworkKeys,
   resolveAcls,
-  showNetworkConfig,
+  toLxdNetworkConfig,
   writeNetworkConfig,
   withChosenSubnets,
   withDefaultIPv6Subnet,
@@ -35,7 +35,7 @@ import {
   clearPending,
   completePending,
   definePending,
-  showPoolOrNetworkFields,
+  toLxdPoolOrNetworkFields,
   findPending,
   listPoolOrNetworkViews,
 } from './pending.ts';
@@ -73,7 +73,7 @@ export const networkRoutes: RouteGroup = {
       await changeOrRevert(call, networks, network, {
         async change(stored) {
           const body = merge(viewNetwork(call, stored, []));
-          const { member } = showPoolOrNetworkFields(call, stored.status?.members);
+          const { member } = toLxdPoolOrNetworkFields(call, stored.status?.members);
           const config = await resolveAcls(call, body.values('config') ?? {}, stored);
           return patchSpec(writeNetworkConfig(stored, config, member), {
             spec: { description: body.text('description') },
@@ -125,7 +125,7 @@ function viewNetwork(call: Call, network: Network, users: readonly UsedByEntry[]
     metadata: { name },
     spec: { type, description = '' },
   } = network;
-  const { member, ...parts } = showPoolOrNetworkFields(call, network.status?.members);
+  const { member, ...parts } = toLxdPoolOrNetworkFields(call, network.status?.members);
   const usedBy = usedByOf(users, ({ nic }) => nic?.network === name);
   return {
     name,
@@ -133,7 +133,7 @@ function viewNetwork(call: Call, network: Network, users: readonly UsedByEntry[]
     type,
     managed: true,
     project: defaultNamespace,
-    config: showNetworkConfig(network, member),
+    config: toLxdNetworkConfig(network, member),
     used_by: usedBy,
     ...parts,
   };

@@ -203,7 +203,7 @@ function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed
 }
 
 /** Returns the fields that a pool and a network have in common, with the member-specific config keys of `member`. */
-export function showPoolOrNetworkFields(
+export function toLxdPoolOrNetworkFields(
   { target }: Call,
   parts: readonly { readonly name: string; readonly state: string }[] = [],
 ): { readonly status: string; readonly locations: readonly string[]; readonly member: string | undefined } {

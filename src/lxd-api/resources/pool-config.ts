@@ -5,7 +5,7 @@ import { poolForm } from '../../lxd/forms/storage-forms.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { selectPoolKeys } from '../../lxd/pool-settings.ts';
 import type { ConfigRules } from '../../lxd/translate-config.ts';
-import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, toLxdConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 
 /** LXD's member-specific keys. Only `source` and `size` can differ between the members of a StoragePool. */
@@ -18,12 +18,12 @@ const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take
 const unsettable = /^(user|volume\.size$|rsync\.bwlimit$)/;
 const note = (): undefined => undefined;
 
-export function showPoolConfig(pool: StoragePool, member: string | undefined): LxdConfigMap {
+export function toLxdPoolConfig(pool: StoragePool, member: string | undefined): LxdConfigMap {
   const entries = [...(pool.spec.members ?? []), ...(pool.status?.members ?? [])];
   const source = entries.find((one) => one.name === member && one.source !== undefined)?.source;
   const size = findOwnSize(pool, member);
   return {
-    ...showConfig(rules, pool),
+    ...toLxdConfig(rules, pool),
     ...(source !== undefined && { source }),
     ...(size !== undefined && { size }),
   };
@@ -79,7 +79,7 @@ export function writePoolConfig(
   config: LxdConfigMap,
   member: string | undefined,
 ): StoragePool {
-  const before = showPoolConfig(stored, member);
+  const before = toLxdPoolConfig(stored, member);
   const { source = before['source'], ...given } = config;
   if (source !== before['source']) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
   const hasOneSize = (stored.status?.members ?? []).length <= 1 && findOwnSize(stored, member) === undefined;
@@ -96,7 +96,7 @@ function writeSharedConfig(
   description: string | undefined,
   given: LxdConfigMap,
 ): StoragePool {
-  const shown = showPoolConfig(stored, undefined);
+  const shown = toLxdPoolConfig(stored, undefined);
   const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
   // An update may omit a member-specific key, because LXD shows such a key only with `?target=`.
   if (fixed !== undefined && !memberSpecificPoolKeys.test(fixed))

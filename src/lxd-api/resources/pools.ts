@@ -13,10 +13,10 @@ import {
   clearPending,
   completePending,
   definePending,
-  showPoolOrNetworkFields,
+  toLxdPoolOrNetworkFields,
   listPoolOrNetworkViews,
 } from './pending.ts';
-import { buildPool, memberSpecificPoolKeys, showPoolConfig, writePoolConfig } from './pool-config.ts';
+import { buildPool, memberSpecificPoolKeys, toLxdPoolConfig, writePoolConfig } from './pool-config.ts';
 import { listUsedByEntries, listVisibleObjects, usedByOf } from './users.ts';
 import { locateVolume } from './volumes/volume-access.ts';
 
@@ -38,7 +38,7 @@ export const poolRoutes: RouteGroup = {
       if (await changePending(call, pools, call.param('pool'), merge)) return;
       const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
         const body = merge(viewPool(call, stored, () => []));
-        const { member } = showPoolOrNetworkFields(call, stored.status?.members);
+        const { member } = toLxdPoolOrNetworkFields(call, stored.status?.members);
         return writePoolConfig(stored, body.text('description'), body.values('config') ?? {}, member);
       });
       await waitUntilReady(call, storagePools, changed);
@@ -82,12 +82,12 @@ function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
     metadata: { name },
     spec: { driver, description = '' },
   } = pool;
-  const { member, ...parts } = showPoolOrNetworkFields(call, pool.status?.members);
+  const { member, ...parts } = toLxdPoolOrNetworkFields(call, pool.status?.members);
   return {
     name,
     description,
     driver,
-    config: showPoolConfig(pool, member),
+    config: toLxdPoolConfig(pool, member),
     used_by: findUsers(name),
     ...parts,
   };

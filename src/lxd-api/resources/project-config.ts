@@ -13,7 +13,7 @@ import { asText } from '../../base/json-object.ts';
 import { flag, list, profileKeys, text } from '../../lxd/key-tables.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
-import { annotateVerbatimConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { annotateVerbatimConfig, toLxdConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 import { findViolations } from '../../api/access/restriction.ts';
 import { withoutHiddenDevices } from '../instances/first-profile.ts';
@@ -137,14 +137,14 @@ function flatten({ namespace: { metadata }, hard, restriction }: Project) {
 }
 
 export function sharesVolumes(namespace: Namespace): boolean {
-  const config: LxdConfigMap = showProject({ namespace }).config;
+  const config: LxdConfigMap = toLxdProject({ namespace }).config;
   return flag().read(config['features.storage.volumes'] ?? '') === false;
 }
 
-export function showProject(project: Project) {
+export function toLxdProject(project: Project) {
   const { name, annotations } = project.namespace.metadata;
   const ofDefault = name === defaultNamespace && { 'features.networks': 'true' };
-  const config = { ...features, ...ofDefault, ...showConfig(rules, flatten(project)) };
+  const config = { ...features, ...ofDefault, ...toLxdConfig(rules, flatten(project)) };
   return { name, description: annotations?.[descriptionAnnotation] ?? '', config };
 }
 
@@ -154,7 +154,7 @@ export function translateProject(
   description: string | undefined,
   written: LxdConfigMap,
 ): Project {
-  const shown: LxdConfigMap = showProject(stored).config;
+  const shown: LxdConfigMap = toLxdProject(stored).config;
   const given = Object.entries(written).filter(([, value]) => value !== '');
   // A client that leaves out a feature does not mean to turn it off.
   const config = {
@@ -247,11 +247,11 @@ function listUsage({ hard = {} }: Project, contents: QuotaCountedObjects) {
 }
 
 /** Sums the limits of the instances, as LXD does. A limit of -1 means none. */
-export function showUsage(project: Project, contents: QuotaCountedObjects) {
+export function toLxdProjectUsage(project: Project, contents: QuotaCountedObjects) {
   const sums = listUsage(project, contents).map(
     ({ key, limit = -1, usage }) => [key, { Limit: limit, Usage: usage }] as const,
   );
-  const config: LxdConfigMap = showProject(project).config;
+  const config: LxdConfigMap = toLxdProject(project).config;
   return {
     resources: {
       ...Object.fromEntries(sums),

@@ -47,8 +47,8 @@ import { buildCatalog } from './images/catalog.ts';
 import {
   checkLimits,
   sharesVolumes,
-  showProject,
-  showUsage,
+  toLxdProject,
+  toLxdProjectUsage,
   translateProject,
   type QuotaCountedObjects,
   type Project,
@@ -93,7 +93,7 @@ export const projectRoutes: RouteGroup = {
     },
     ...buildPutAndPatchRoutes(path, async (call, merge) => {
       const project = await getProject(call);
-      const body = merge({ ...showProject(project), used_by: [] });
+      const body = merge({ ...toLxdProject(project), used_by: [] });
       const wanted = translateProject(project, body.text('description'), body.values('config') ?? {});
       const inside = within(call, project.namespace);
       if (!isDeepStrictEqual(project.hard, wanted.hard))
@@ -116,7 +116,7 @@ export const projectRoutes: RouteGroup = {
       path: `${path}/state`,
       async handle(call) {
         const project = await getProject(call);
-        return syncResponse(showUsage(project, await readContents(within(call, project.namespace))));
+        return syncResponse(toLxdProjectUsage(project, await readContents(within(call, project.namespace))));
       },
     },
   ],
@@ -182,7 +182,7 @@ async function readProject(call: Call, namespace: Namespace): Promise<Project> {
 
 async function viewProject(call: Call, project: Project) {
   return {
-    ...showProject(project),
+    ...toLxdProject(project),
     used_by: await listContents(within(call, project.namespace), project.namespace),
   };
 }

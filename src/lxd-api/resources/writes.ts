@@ -20,12 +20,14 @@ export function buildObject<T extends KubernetesObject>(
   return { apiVersion, kind, metadata: { ...(namespaced && { namespace }), ...metadata }, ...rest } as T; // `rest` has the other fields of T
 }
 
-export function create<T extends KubernetesObject>(...order: Parameters<typeof buildObject<T>>): Promise<T> {
+export function createObject<T extends KubernetesObject>(
+  ...order: Parameters<typeof buildObject<T>>
+): Promise<T> {
   const [{ clusterApi, signal }, resource] = order;
   return clusterApi.create(resource, buildObject(...order), signal);
 }
 
-export function remove<T extends KubernetesObject>(
+export function deleteObject<T extends KubernetesObject>(
   call: Call,
   resource: Resource<T>,
   { metadata }: T,
@@ -39,7 +41,7 @@ export async function deleteAfterFailure<T extends KubernetesObject>(
   resource: Resource<T>,
   object: T,
 ): Promise<void> {
-  await remove({ ...call, signal: call.lasting }, resource, object).catch(() => undefined);
+  await deleteObject({ ...call, signal: call.lasting }, resource, object).catch(() => undefined);
 }
 
 /** Returns when the name is free again. */
@@ -48,7 +50,7 @@ export async function removeAndWait<T extends ObjectWithConditions>(
   resource: Resource<T>,
   object: T,
 ): Promise<void> {
-  await remove(call, resource, object);
+  await deleteObject(call, resource, object);
   await waitFor(call, resource, object, ({ metadata, status }) => {
     const why = findCondition(status, 'InUse')?.message ?? 'it is being deleted';
     return `${resource.kind} ${metadata.name} still exists: ${why}`;

@@ -4,7 +4,7 @@ import { snapshots } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
 import { withQuery } from '../../runtime/request.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call, StartOperationOptions, Route } from '../call.ts';
 import { goZeroTime } from '../../lxd/views/instance-view.ts';
 import { replyWithList } from '../collection.ts';
@@ -13,7 +13,7 @@ import { LxdError, notFound, notSupported, syncResponse, type Reply } from '../r
 import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Body } from '../body.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { create, removeAndWait } from '../resources/writes.ts';
+import { createObject, removeAndWait } from '../resources/writes.ts';
 import { followSnapshot, renameSnapshot } from '../instances/snapshot-routes.ts';
 import {
   isLxdBackup,
@@ -51,7 +51,7 @@ export function backupRoutes<T extends KubernetesObject>(
     {
       method: 'GET',
       path: one,
-      handle: async (call) => syncResponse(showBackup(await getBackup(call, subjects))),
+      handle: async (call) => syncResponse(toLxdBackup(await getBackup(call, subjects))),
     },
     { method: 'POST', path: one, handle: (call) => renameBackup(call, subjects) },
     { method: 'DELETE', path: one, handle: (call) => deleteBackup(call, subjects) },
@@ -59,7 +59,7 @@ export function backupRoutes<T extends KubernetesObject>(
   ];
 }
 
-export function showBackup(snapshot: Snapshot) {
+export function toLxdBackup(snapshot: Snapshot) {
   const isAlone = snapshot.spec.description?.includes('-instance-') === true;
   return {
     name: shortNameOf(snapshot).slice(prefix.length),
@@ -82,7 +82,7 @@ async function listBackups<T extends KubernetesObject>(
 ): Promise<Reply> {
   const subject = { ...(await get(call)), kind: resource.kind };
   const [path = ''] = Object.values(locate(subject)).flat();
-  const views = (await readBackups(call, subject)).map(showBackup);
+  const views = (await readBackups(call, subject)).map(toLxdBackup);
   return replyWithList(call, views, ({ name }) =>
     path.replace(/$|\?/, (rest) => `/backups/${encodeURIComponent(toLxdName(name))}${rest}`),
   );
@@ -125,7 +125,7 @@ async function createBackup<T extends KubernetesObject>(
   const snapshot =
     body.text('name') === undefined
       ? undefined
-      : await create(call, snapshots, { name: nameSnapshotOf(of, readName(body)) }, { spec });
+      : await createObject(call, snapshots, { name: nameSnapshotOf(of, readName(body)) }, { spec });
   return call.startOperation({
     description: `Backing up ${noun}`,
     // lxc 5.0 removes exactly this prefix.
@@ -156,7 +156,7 @@ async function exportBackup<T extends KubernetesObject>(
   const { subject, snapshot, content, compression } = await readOptions(call, subjects);
   const query = { snapshots: String(content === 'all'), at: snapshot && shortNameOf(snapshot) };
   const path = withQuery(`${resourcePath(subjects.resource, subject.metadata)}/export`, query);
-  const archive = await sendContent(call.endpoint, { method: 'GET', path }, call.signal);
+  const archive = await sendStreamingRequest(call.endpoint, { method: 'GET', path }, call.signal);
   // Clients wait only briefly for the headers, and a snapshot may take long.
   call.response.writeHead(200, { 'content-type': 'application/octet-stream' }).flushHeaders();
   // Most of the archive is compressed already.

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { WebSocket } from 'ws';
 import { asObject, parseJson } from '../../base/json-object.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { RemoteProgram } from '../../runtime/run-remote.ts';
 import type { Call } from '../call.ts';
 import { openSession } from './subresource.ts';
@@ -56,8 +56,8 @@ export class Channels {
       const [stdout = this.#sockets.writeTo(''), stderr = stdout] = outputs;
       this.#program = await openSession(call, path, { stdin: this.#stdin, stdout, stderr });
       for (const order of this.#earlyOrders) order(this.#program);
-      const code = await orAborted(this.#program.ended, signal);
-      await orAborted(Promise.all(outputs.map((output) => finished(output.end()))), signal).catch(
+      const code = await raceWithAbort(this.#program.ended, signal);
+      await raceWithAbort(Promise.all(outputs.map((output) => finished(output.end()))), signal).catch(
         () => undefined,
       );
       return code;

@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import { isApiError } from '../../api/api-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { RemoteStreams } from '../../runtime/run-remote.ts';
 import type { Body } from '../body.ts';
 import type { Call, StartOperationOptions } from '../call.ts';
@@ -116,5 +116,5 @@ async function runRecorded(call: Call, path: string, report: Report): Promise<nu
 
 async function runWith(call: Call, path: string, streams: RemoteStreams): Promise<number> {
   const program = await openSession(call, path, streams);
-  return orAborted(program.ended, call.signal).finally(() => program.close());
+  return raceWithAbort(program.ended, call.signal).finally(() => program.close());
 }

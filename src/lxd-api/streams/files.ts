@@ -5,8 +5,8 @@ import { json, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
-import { orAborted } from '../../base/or-aborted.ts';
-import { sendContent, type ContentExchange } from '../../runtime/send-content.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
+import { sendStreamingRequest, type StreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call } from '../call.ts';
 import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError, syncResponse, type Reply } from '../reply.ts';
@@ -56,7 +56,7 @@ export async function postFile(call: Call): Promise<Reply> {
     );
   if (type !== 'symlink') throw new LxdError(400, `Bad file type: ${type}`);
   using deadline = createDeadline(call.clock, targetMs, 'reading the target of the symlink', call.signal);
-  const target = await orAborted(readTarget(call.request), deadline.signal);
+  const target = await raceWithAbort(readTarget(call.request), deadline.signal);
   return await put({ action: 'symlink', target });
 }
 
@@ -67,11 +67,11 @@ export async function deleteFile(call: Call): Promise<Reply> {
 
 async function askFiles(
   call: Call,
-  exchange: Omit<ContentExchange, 'path'>,
+  exchange: Omit<StreamingRequest, 'path'>,
   query: Record<string, string>,
 ): Promise<IncomingMessage> {
   const path = subresourcePath((await getInstance(call)).metadata, 'files', query);
-  return sendContent(call.endpoint, { ...exchange, path }, call.signal).catch((error: unknown) => {
+  return sendStreamingRequest(call.endpoint, { ...exchange, path }, call.signal).catch((error: unknown) => {
     throw isApiError(error, 'NotFound') ? new LxdError(404, 'Not Found') : error;
   });
 }

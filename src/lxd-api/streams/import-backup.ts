@@ -9,7 +9,7 @@ import { resourcePath, type Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { withQuery } from '../../runtime/request.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call, StartOperationOptions } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { checkName, findObject } from '../objects.ts';
@@ -46,7 +46,7 @@ export async function importArchive<T extends KubernetesObject>(
   const path = withQuery(`${subject}/import`, { ...query, atomic: 'true', target: call.target });
   const body = Readable.from(decompress(call.request));
   // The progress is read after the client's request has ended, so only the upload depends on its connection.
-  const answer = await sendContent(call.endpoint, { method: 'PUT', path, body }, call.lasting);
+  const answer = await sendStreamingRequest(call.endpoint, { method: 'PUT', path, body }, call.lasting);
   try {
     const statuses = readStatuses(answer);
     const { value: first } = await statuses.next();

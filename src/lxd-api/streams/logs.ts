@@ -1,7 +1,7 @@
 import { pipeline } from 'node:stream/promises';
 import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { getInstance } from '../instances/read-related-objects.ts';
@@ -60,7 +60,7 @@ export async function deleteLog(call: Call): Promise<Reply> {
 export async function sendConsoleLog(call: Call): Promise<undefined> {
   const { metadata } = await getInstance(call);
   const path = subresourcePath(metadata, 'log');
-  const log = await sendContent(call.endpoint, { method: 'GET', path }, call.signal).catch(
+  const log = await sendStreamingRequest(call.endpoint, { method: 'GET', path }, call.signal).catch(
     (error: unknown) => {
       // No member has created the instance yet, so it has logged nothing.
       if (isApiError(error, 'Conflict')) return [];

@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { createDeadline } from '../../base/deadline.ts';
 import { isSameSecret } from '../../base/is-same-secret.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { Call } from '../call.ts';
 import { LxdError } from '../reply.ts';
 import { acceptWebSocket } from '../upgrade.ts';
@@ -39,7 +39,7 @@ export class Websockets {
 
   async awaitRequired({ clock, signal }: Pick<Call, 'clock' | 'signal'>, ms = connectMs): Promise<void> {
     using deadline = createDeadline(clock, ms, 'waiting for websockets to connect', signal);
-    await orAborted(this.#connected.promise, deadline.signal);
+    await raceWithAbort(this.#connected.promise, deadline.signal);
   }
 
   /** Ends with an empty text message. Output for a closed socket is discarded. */

@@ -17,7 +17,7 @@ type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object |
 const ownFields = ['description', 'ephemeral'];
 
 /** Returns the object's `config` as LXD shows it: each value as it was written, while its field has not changed since. */
-export function showConfig(rules: ConfigRules, object: Specified): LxdConfigMap {
+export function toLxdConfig(rules: ConfigRules, object: Specified): LxdConfigMap {
   const config = formatFields(rules, object.spec);
   for (const [key, [guard, written]] of readVerbatimValues(object, 'config')) {
     const fields = readFields(rules, object.spec, key);
@@ -29,9 +29,9 @@ export function showConfig(rules: ConfigRules, object: Specified): LxdConfigMap 
   return Object.fromEntries(config);
 }
 
-/** Like LXD's PUT, but changes only the fields of keys that differ from `showConfig`. Throws a `KeyError`. */
+/** Like LXD's PUT, but changes only the fields of keys that differ from `toLxdConfig`. Throws a `KeyError`. */
 export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, config: LxdConfigMap): T {
-  const shown = showConfig(rules, object);
+  const shown = toLxdConfig(rules, object);
   const given = Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key));
   const wanted = new Map(given);
   const changed = [...new Set([...Object.keys(shown), ...wanted.keys()])].filter(
@@ -61,7 +61,7 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
 }
 
 /**
- * Records in an annotation how `config` was written, so that `showConfig` returns exactly that for the current spec. A field
+ * Records in an annotation how `config` was written, so that `toLxdConfig` returns exactly that for the current spec. A field
  * that `config` lacks, such as a default, is hidden.
  */
 export function annotateVerbatimConfig<T extends Specified>(

@@ -16,7 +16,7 @@ type Layer = Pick<Profile, 'metadata'> & { readonly spec: Pick<Profile['spec'], 
 export type FindPool = (volume: string) => string | undefined;
 
 /** Returns the devices as LXD shows them: each as it was written, while it has not changed since. */
-export function showDevices(object: Layer, findPool: FindPool): LxdDevices {
+export function toLxdDevices(object: Layer, findPool: FindPool): LxdDevices {
   const devices = new Map(Object.entries(object.spec.devices ?? {}));
   const shown = new Map([...devices].map(([name, device]) => [name, formatDevice(device, findPool)]));
   for (const [name, [guard, written]] of readVerbatimValues(object, 'devices'))
@@ -32,7 +32,7 @@ export function writeDevices<T extends Layer>(
   site: TranslationContext,
   resolve: (values: LxdConfigMap) => LxdConfigMap = (values) => values,
 ): T {
-  const shown = showDevices(object, findPool);
+  const shown = toLxdDevices(object, findPool);
   const stored = new Map(Object.entries(object.spec.devices ?? {}));
   if (isDeepStrictEqual(shown, given)) return object;
   const devices = new Map<string, InstanceDevice>();

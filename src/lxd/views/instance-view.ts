@@ -11,8 +11,8 @@ import { selectSnapshots, shortNameOf, isLxdBackup } from '../../api/storage/sna
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
-import { showConfig } from './config-view.ts';
-import { showDevices, type FindPool } from './device-view.ts';
+import { toLxdConfig } from './config-view.ts';
+import { toLxdDevices, type FindPool } from './device-view.ts';
 
 /** What instances refer to, by `namespace/name`. */
 export interface ReferencedObjects {
@@ -58,7 +58,7 @@ const statusCodes = {
   Error: 112,
 } as const;
 
-export function showStatus({
+export function toLxdStatus({
   status,
 }: Pick<Instance, 'status'>): Pick<InstanceView, 'status' | 'status_code'> {
   const { state = 'Pending' } = status ?? {};
@@ -75,30 +75,30 @@ export function findPoolFor(
   return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
 }
 
-export function showProfile(
+export function toLxdProfile(
   profile: Profile,
   around: Pick<ReferencedObjects, 'poolsOfVolumes'>,
 ): ConfigAndDevices {
-  const devices = showDevices(profile, findPoolFor(profile, around));
-  return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
+  const devices = toLxdDevices(profile, findPoolFor(profile, around));
+  return { config: toLxdConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
 }
 
 /** Returns the fields that a PUT can change, which the ETag covers. They include no `volatile.*` or `image.*` keys. */
-export function showWritableFields(instance: Instance, around: ReferencedObjects): WritableInstance {
+export function toLxdWritableFields(instance: Instance, around: ReferencedObjects): WritableInstance {
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
-    config: showConfig(instanceRules, instance),
-    devices: showDevices(instance, findPoolFor(instance, around)),
+    config: toLxdConfig(instanceRules, instance),
+    devices: toLxdDevices(instance, findPoolFor(instance, around)),
     ephemeral,
     description,
     profiles: instanceProfiles(instance.spec),
   };
 }
 
-export function showInstance(instance: Instance, around: ReferencedObjects): InstanceView {
+export function toLxdInstance(instance: Instance, around: ReferencedObjects): InstanceView {
   const { metadata, spec, status } = instance;
-  const own = showWritableFields(instance, around);
+  const own = toLxdWritableFields(instance, around);
   const layers = [
     ...own.profiles.flatMap((name) => around.profiles.get(keyInNamespaceOf(instance, name)) ?? []),
     own,
@@ -108,7 +108,7 @@ export function showInstance(instance: Instance, around: ReferencedObjects): Ins
   const state = showOwnState(instance, devices, findImage(instance, around));
   return {
     ...own,
-    ...showStatus(instance),
+    ...toLxdStatus(instance),
     name: metadata.name,
     project: metadata.namespace ?? '',
     type: instanceType(spec),
@@ -132,8 +132,8 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
 }
 
 /** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
-export function showSnapshot(snapshot: Snapshot, instance: Instance, around: ReferencedObjects) {
-  const then = showInstance(withSnapshotSettings(instance, snapshot) ?? instance, around);
+export function toLxdSnapshot(snapshot: Snapshot, instance: Instance, around: ReferencedObjects) {
+  const then = toLxdInstance(withSnapshotSettings(instance, snapshot) ?? instance, around);
   const { architecture, config, devices, ephemeral, profiles, last_used_at } = then;
   return {
     architecture,

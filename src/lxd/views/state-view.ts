@@ -3,7 +3,7 @@ import type { Instance, InstanceStatusAddress } from '../../api/generated/instan
 import type { Network } from '../../api/generated/network.ts';
 import { deviceId, findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import type { LxdConfigMap } from '../lxd-objects.ts';
-import { showStatus, type InstanceView } from './instance-view.ts';
+import { toLxdStatus, type InstanceView } from './instance-view.ts';
 
 interface Traffic {
   readonly bytes: number;
@@ -36,7 +36,7 @@ const loopback = {
   type: 'loopback',
 };
 
-export function showState(
+export function toLxdInstanceState(
   instance: Instance,
   view: InstanceView,
   usage: Usage | undefined,
@@ -46,7 +46,7 @@ export function showState(
   const [root] =
     Object.entries(view.expanded_devices).find(([, { type, path }]) => type === 'disk' && path === '/') ?? [];
   return {
-    ...showStatus(instance),
+    ...toLxdStatus(instance),
     disk:
       root === undefined || usage?.space === undefined ? {} : { [root]: { usage: usage.space.usedBytes } },
     memory: { usage: usage?.memoryBytes ?? 0, usage_peak: 0, swap_usage: 0, swap_usage_peak: 0 },

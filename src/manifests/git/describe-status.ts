@@ -3,7 +3,7 @@ import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
-import { formatBriefly, summarize } from '../problems-condition.ts';
+import { formatBriefly, summarizeFindings } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
 import type { WithheldErasure } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
@@ -17,7 +17,7 @@ export interface SyncPass {
   readonly problems: readonly Diagnostic[];
 }
 
-export interface Report {
+export interface SyncReport {
   /** The new `Ready` condition. If it is undefined, the condition is left unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
@@ -47,7 +47,7 @@ export function describeFetching({ url }: GitRepository['spec']): ConditionText 
   return { status: 'False', reason: 'Fetching', message: `asking ${url}` };
 }
 
-export function describeStatus(state: RepositoryState, pass: SyncPass): Report {
+export function describeStatus(state: RepositoryState, pass: SyncPass): SyncReport {
   const { kept, findings, refusal } = state;
   const { fetched, problems } = pass;
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
@@ -107,7 +107,7 @@ function describeReady(
     return describeRefusal(refusal, content.commit, meanwhile);
   if (commit === undefined) return undefined;
   const [unapplied] = kept?.isApplied === true ? [] : withheld.values();
-  const cause = problems.length > 0 ? summarize(problems) : unapplied && describeWithheld(unapplied);
+  const cause = problems.length > 0 ? summarizeFindings(problems) : unapplied && describeWithheld(unapplied);
   if (cause === undefined) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
   const message = `${shortenCommit(commit.id)} is partly applied: ${cause}`;
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
@@ -119,7 +119,7 @@ function describeRefusal(
   meanwhile: string,
 ): ConditionText {
   if (hold === undefined) {
-    const message = `${describeCommit(commit)} is refused: ${summarize(problems)}${meanwhile}`;
+    const message = `${describeCommit(commit)} is refused: ${summarizeFindings(problems)}${meanwhile}`;
     return { status: 'False', reason: 'CommitRefused', message, isStalled: true };
   }
   const message = `${describeCommit(commit)} waits for approval (${hold.summary})${meanwhile}`;

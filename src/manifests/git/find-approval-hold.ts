@@ -3,12 +3,12 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import {
   describeCounts,
   effectTypes,
-  exceedsLevel,
-  levelOfEffects,
+  exceedsSeverity,
+  severityOfEffects,
   type EffectType,
   type Plan,
   type PlanChange,
-  type PlanLevel,
+  type PlanSeverity,
 } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
@@ -24,7 +24,10 @@ interface HoldDeps extends ApplyDeps {
   readonly clusterApi: ClusterApi;
 }
 
-const allowedLevels: Readonly<Record<string, PlanLevel>> = { DataLoss: 'disruption', Disruption: 'changes' };
+const allowedLevels: Readonly<Record<string, PlanSeverity>> = {
+  DataLoss: 'disruption',
+  Disruption: 'changes',
+};
 
 /** Returns why the commit has to wait for approval, if it does. A commit whose plan cannot be computed waits too. */
 export async function findApprovalHold(
@@ -40,8 +43,8 @@ export async function findApprovalHold(
   try {
     const plan = await requestPlan(deps, repository, next, signal);
     const isHarmful = (type: EffectType): boolean => {
-      const level = levelOfEffects([type]);
-      return type === 'AtRisk' || (level !== 'failure' && exceedsLevel(level, allowed));
+      const level = severityOfEffects([type]);
+      return type === 'AtRisk' || (level !== 'failure' && exceedsSeverity(level, allowed));
     };
     if (!effectTypes.some((type) => plan.counts[type] !== undefined && isHarmful(type))) return undefined;
     return { commit, summary: describeCounts(plan.counts), plan: listLines(plan) };

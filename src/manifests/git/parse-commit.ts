@@ -7,7 +7,7 @@ import type { Diagnostic } from '../../documents/document-error.ts';
 import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
 import { childOf, textOf, type YamlNode } from '../../documents/node.ts';
 import { readYamlEventsAsync } from '../../documents/read-yaml-events.ts';
-import type { Definition } from '../kinds.ts';
+import type { KindDefinition } from '../kinds.ts';
 import {
   parseManifest,
   readObjects,
@@ -31,7 +31,7 @@ const longestPath = 4_096;
 /** `definitions` are the cluster's CRDs. CRDs in the commit override them. */
 export async function parseCommit(
   { files, isBuilt }: Omit<GitContent, 'commit'>,
-  definitions: readonly Definition[],
+  definitions: readonly KindDefinition[],
   { isAsKubectl = false } = {},
 ): Promise<ParsedCommit> {
   const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
@@ -77,7 +77,7 @@ async function readInTurns(
 async function listOwnDefinitions(
   parsed: readonly (ManifestNodes | Diagnostic)[],
   pace: Pace,
-): Promise<readonly Definition[]> {
+): Promise<readonly KindDefinition[]> {
   const nodes = parsed
     .flatMap((one) => ('nodes' in one ? one.nodes : []))
     .filter((node) => textOf(childOf(node, 'kind')) === customResourceDefinitions.kind);

@@ -18,7 +18,7 @@ import {
   describeStatus,
   driftUncheckedCondition,
   wasSuspended,
-  type Report,
+  type SyncReport,
 } from './describe-status.ts';
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
@@ -64,7 +64,7 @@ async function work(
   deps: SyncRepositoryDeps,
   state: RepositoryState,
   signal: AbortSignal,
-): Promise<Report & { readonly isTroubled: boolean }> {
+): Promise<SyncReport & { readonly isTroubled: boolean }> {
   const { clusterApi, watches } = deps;
   const { repository, findings } = state;
   const { metadata, spec } = repository;
@@ -100,7 +100,7 @@ async function work(
   return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
 }
 
-function describeRest({ metadata, spec }: GitRepository): Report & { readonly isTroubled: boolean } {
+function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonly isTroubled: boolean } {
   const { serviceAccountName: name, suspend: isSuspended = false } = spec;
   const ready = isSuspended
     ? ({ status: 'True', reason: 'Suspended', message: 'nothing is fetched, applied or reverted' } as const)
@@ -123,7 +123,7 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
 async function writeReport(
   { clusterApi, events, clock }: SyncRepositoryDeps,
   stored: GitRepository,
-  { ready, drifted, warnings, fields }: Report,
+  { ready, drifted, warnings, fields }: SyncReport,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const status = { ...structuredClone(stored.status), ...fields };

@@ -8,7 +8,7 @@ import { clusterName } from '../../api/names.ts';
 import { keyOf, type ObjectName, type Resource } from '../../api/resource.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { isAborted } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
@@ -49,7 +49,7 @@ export async function serveAcme(deps: ServeAcmeDeps, signal: AbortSignal): Promi
   const listener = createChallengeListener(() => readThumbprint(account.get()));
   try {
     // Wait for the informers to sync, or ACME would appear to be disabled.
-    await orAborted(Promise.all([cluster.synced, member.synced, issued.synced]), signal);
+    await raceWithAbort(Promise.all([cluster.synced, member.synced, issued.synced]), signal);
     while (!isAborted(signal)) {
       const settings = acmeSettings(cluster.get());
       const isAsked = settings.domains.length > 0 && settings.agreeToTerms && settings.dnsHook === undefined;

@@ -6,7 +6,7 @@ import {
   type RotationResponse,
   type RotationRequest,
 } from '../../api/cluster/authority.ts';
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import { readBody } from '../../apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';

@@ -16,7 +16,7 @@ export interface TrustRequest {
   readonly password: string;
 }
 
-export interface TrustAnswer {
+export interface TrustResponse {
   /** The token, as "muster cluster add" prints it. */
   readonly token: string;
 }
@@ -57,7 +57,7 @@ export async function fetchToken(
   let problem = 'no member responded';
   while (!signal.aborted) {
     const reply = await tryPostToMember({ address, path: trustPath, content }, credentials, limits, signal);
-    if (reply.code === 200) return (reply.body as unknown as TrustAnswer).token; // sent by a member that matches the fingerprint
+    if (reply.code === 200) return (reply.body as unknown as TrustResponse).token; // sent by a member that matches the fingerprint
     problem = reply.message;
     if (reply.leaderAddress !== undefined && reply.leaderAddress !== address) {
       address = reply.leaderAddress;

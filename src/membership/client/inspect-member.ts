@@ -7,7 +7,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { refuseIfIsolated } from '../../base/isolation.ts';
 import { OperatorError } from '../../base/operator-error.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { fingerprintOf } from '../pki/keys.ts';
 import { requireAddress } from './address.ts';
 
@@ -59,7 +59,7 @@ async function fetchChain(
     ALPNProtocols: ['http/1.1'],
   }).on('error', () => undefined);
   try {
-    await orAborted(once(socket, 'secureConnect'), deadline.signal);
+    await raceWithAbort(once(socket, 'secureConnect'), deadline.signal);
     return chainOf(socket);
   } finally {
     socket.destroy();

@@ -19,7 +19,7 @@ import { signMemberCertificate, type KeyedCertificate } from '../pki/certificate
 import { parsePublicKey, pinOfKey } from '../pki/keys.ts';
 import { applyMemberConfig, checkMemberConfig, readMemberConfigTargets } from './apply-member-config.ts';
 import { parseJoinRequest, type JoinRequest, type JoinQuestionsResponse } from '../client/join-protocol.ts';
-import type { JoinAnswer } from './join-cluster.ts';
+import type { JoinResponse } from './join-cluster.ts';
 import { listQuestions } from './member-config.ts';
 import { claimToken, findToken } from './token-claim.ts';
 
@@ -44,7 +44,7 @@ export async function acceptJoin(
   body: unknown,
   provenKeySha256: string | undefined,
   signal: AbortSignal,
-): Promise<JoinAnswer> {
+): Promise<JoinResponse> {
   const request = parseJoinRequest(body);
   if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);

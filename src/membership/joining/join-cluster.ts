@@ -7,7 +7,7 @@ import { findReachableMember, explainRefusal, type JoiningHost } from '../client
 import { joinPath } from '../client/join-protocol.ts';
 import { tryPostToMember } from '../client/post-to-member.ts';
 
-export interface JoinAnswer {
+export interface JoinResponse {
   readonly clusterId: string;
   /** The Raft node id. */
   readonly id: string;
@@ -36,7 +36,7 @@ const connectMs = 5_000;
 const longestConnectMs = 30_000;
 
 /** Tries the token's addresses in turn, until a member admits this host. */
-export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinAnswer> {
+export async function joinCluster(options: JoinOptions, parent: AbortSignal): Promise<JoinResponse> {
   const { token, clock } = options;
   const { memberAddress: first, credentials, request: content } = await findReachableMember(options, parent);
   options.report(`found the cluster at ${first}; its certificate matches the token`);
@@ -51,7 +51,7 @@ export async function joinCluster(options: JoinOptions, parent: AbortSignal): Pr
     const limits = { connectMs: Math.min(connectMs * tries, longestConnectMs), replyMs };
     const sent = { address, path: joinPath, content };
     const { code, body, message, leaderAddress } = await tryPostToMember(sent, credentials, limits, signal);
-    if (code === 200) return body as unknown as JoinAnswer; // sent by a member that matches the token's fingerprint
+    if (code === 200) return body as unknown as JoinResponse; // sent by a member that matches the token's fingerprint
     if (code < 500 && code !== 429 && code !== 307) throw explainRefusal(options, message);
     if (leaderAddress === undefined) {
       problem = message;

@@ -1,4 +1,4 @@
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';

@@ -5,7 +5,7 @@ import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
 import { musterGroup } from '../../api/meta.ts';
-import type { KnownLink, Links } from '../../apiserver/authn/links.ts';
+import type { KnownLink, ClusterLinkCache } from '../../apiserver/authn/links.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -32,7 +32,7 @@ const idleMs = 5_000;
 /**
  * `clusterlinks/NAME/proxy/PATH`: forwards a request to the other cluster under the link's identity. RBAC controls access.
  */
-export function createLinkProxy(links: Links, clock: Clock): Disposable & StreamedSubresource {
+export function createLinkProxy(links: ClusterLinkCache, clock: Clock): Disposable & StreamedSubresource {
   const lines = new Map<string, Line>();
   const end = (name: string, { agent, revoked }: Line): void => {
     lines.delete(name);

@@ -6,9 +6,9 @@ import { members } from '../../api/generated/resources.ts';
 import { startPermissionPath } from '../../api/link/failover.ts';
 import { buildLinkRecordSecret, linkRecordSecretName, readLinkRecord } from '../../api/link/link-secrets.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
-import { readPeerKeySha256, serverNameOf, type Links } from '../../apiserver/authn/links.ts';
+import { readPeerKeySha256, serverNameOf, type ClusterLinkCache } from '../../apiserver/authn/links.ts';
 import { unauthorized } from '../../apiserver/authn/user.ts';
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import { connectionOf, type Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -29,7 +29,7 @@ import {
 import { reportFailoverScope, reportStartableNamespaces } from './report-failover-scope.ts';
 
 export interface LinkRouteDeps {
-  readonly links: Pick<Links, 'answering'>;
+  readonly links: Pick<ClusterLinkCache, 'answering'>;
   /** Authenticates as a controller. */
   readonly clusterApi: Pick<ClusterApi, 'get' | 'list' | 'update'>;
   readonly leadership: Pick<LeadershipView, 'leader'>;

@@ -8,7 +8,7 @@ import { controllerComponent, systemNamespace } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { orAborted } from '../../base/or-aborted.ts';
+import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { describeLink, type LinkCheckResult } from '../../reconcilers/clusterlink/link-status.ts';
 import type { Random } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -62,7 +62,7 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
       if (isWaitingFor(link, parseKey(key).name)) queue.add(link.metadata.name);
   });
   // Wait for the Members: if a token is redeemed without our addresses, the other cluster can never contact us.
-  await orAborted(deps.members.synced, signal);
+  await raceWithAbort(deps.members.synced, signal);
   links.start(signal);
   await Promise.all([queue.run(signal), events.run(signal)]);
 }

@@ -1,13 +1,13 @@
 import { apiError } from '../../api/api-error.ts';
 import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { issueJoinToken } from '../client/issue-join-token.ts';
-import { trustPath, type TrustAnswer, type TrustRequest } from '../client/fetch-token.ts';
+import { trustPath, type TrustResponse, type TrustRequest } from '../client/fetch-token.ts';
 import { redirectUnlessLeader, readJsonPostBody, type LeaderRedirectDeps } from '../member-routes.ts';
 import { type PasswordCheck, createPasswordCheck } from './password-check.ts';
 
@@ -47,7 +47,7 @@ async function answerTrust(
       name,
       exchange.signal,
     );
-    const answer: TrustAnswer = { token: encodeJoinToken(token) };
+    const answer: TrustResponse = { token: encodeJoinToken(token) };
     deps.logger.info({ member: name, from: exchange.log.address }, 'issued a token for the trust password');
     return jsonResponse(200, answer);
   } catch (error) {

@@ -27,7 +27,7 @@ export function isGracefullyRemoved(
   return findTombstone(id)?.isReleased === true;
 }
 
-export type Verdict =
+export type MembershipVerdict =
   | { readonly kind: 'go'; readonly epoch: number }
   | { readonly kind: 'start anew'; readonly because: string }
   | { readonly kind: 'stay down'; readonly because: string; readonly isReleased?: true };
@@ -36,7 +36,7 @@ export type Verdict =
  * Decides from the other members' answers whether this member may start. The epoch increases when the cluster is restored or
  * recovered, so only answers from the newest known epoch count.
  */
-export function decideStart(answers: readonly MembershipAnswer[], ownEpoch: number): Verdict {
+export function decideStart(answers: readonly MembershipAnswer[], ownEpoch: number): MembershipVerdict {
   const newest = Math.max(ownEpoch, ...answers.map(({ epoch }) => epoch));
   const counting = answers.filter(({ epoch }) => epoch === newest);
   const said = (standing: MembershipState): MembershipAnswer | undefined =>

@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import { members } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Logger } from '../../base/logger.ts';

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { jsonResponse, type HttpResponse } from '../../apiserver/http/answer.ts';
+import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';

@@ -13,17 +13,17 @@ import { buildControllerInformers } from '../../controllers/informers.ts';
 import { buildInstanceDeps, type InstanceDeps } from '../../controllers/instance.ts';
 import { createDatabaseView } from '../../controllers/views/database-view.ts';
 import { gatherMaintenanceInputs } from '../../controllers/views/maintenance-view.ts';
-import { createWorld, type World } from '../../controllers/views/world.ts';
+import { createClusterView, type ClusterView } from '../../controllers/views/cluster-view.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findDesiredMember } from '../../reconcilers/instance/desired-member.ts';
-import { move } from '../../reconcilers/instance/move.ts';
-import { placement } from '../../reconcilers/instance/placement.ts';
+import { moveStep } from '../../reconcilers/instance/move.ts';
+import { instancePlacementStep } from '../../reconcilers/instance/placement.ts';
 import { findReferenceProblem } from '../../reconcilers/instance/resolved.ts';
 import { planMember } from '../../reconcilers/maintenance/plan-member.ts';
 import { PassReservations, type InstancePlanEntry } from '../../reconcilers/maintenance/plan.ts';
 import { planRebalance } from '../../reconcilers/maintenance/rebalance.ts';
-import { begin } from '../../reconcilers/move/begin.ts';
+import { startMove } from '../../reconcilers/move/begin.ts';
 import { findTarget } from '../../reconcilers/move/obstacles.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
 import type { Scenario } from '../scenario.ts';
@@ -44,7 +44,7 @@ export class ControllerForecast implements Disposable {
   readonly #clock: Clock;
   readonly #view: StoreView;
   readonly #instances: StoredInformer<Instance>;
-  readonly #world: World;
+  readonly #clusterView: ClusterView;
 
   constructor(scenario: Scenario, clock: Clock) {
     this.#scenario = scenario;
@@ -60,11 +60,11 @@ export class ControllerForecast implements Disposable {
     };
     // Placement and moves read whether a member is online from its status, not from heartbeats.
     const database = createDatabaseView({ database: { lastHeard: () => new Map() }, clock, memberName: '' });
-    this.#world = createWorld(informers, database, compilePlacementExpression);
+    this.#clusterView = createClusterView(informers, database, compilePlacementExpression);
   }
 
   [Symbol.dispose](): void {
-    this.#world.close();
+    this.#clusterView.close();
   }
 
   /** Records an effect for each of these instances that is placed and refers to something missing or unsuitable. */
@@ -77,7 +77,7 @@ export class ControllerForecast implements Disposable {
 
   /** Records the effects of evacuations, restores of members, rebalancing, and the moves that specs ask for. */
   async followMoves(): Promise<void> {
-    const maintenance = gatherMaintenanceInputs(this.#world, this.#clock);
+    const maintenance = gatherMaintenanceInputs(this.#clusterView, this.#clock);
     const round = new PassReservations(maintenance);
     const ofMembers = this.#scenario
       .listTransitions(members)
@@ -101,7 +101,7 @@ export class ControllerForecast implements Disposable {
 
   /** Places the new instances, after those that were waiting already. */
   async placeWaiting(): Promise<void> {
-    const waiting = sortPendingInstances(this.#world.listUnplaced());
+    const waiting = sortPendingInstances(this.#clusterView.listUnplaced());
     for (const [index, instance] of waiting.entries()) {
       if (index % instancesPerTurn === instancesPerTurn - 1) await letOthersWork();
       await this.#place(instance);
@@ -109,11 +109,11 @@ export class ControllerForecast implements Disposable {
   }
 
   followHealing(): void {
-    forecastHealingChanges(this.#scenario, this.#world, this.#clock);
+    forecastHealingChanges(this.#scenario, this.#clusterView, this.#clock);
   }
 
   followSurvival(): Promise<void> {
-    return forecastUnmetMustSurvive(this.#scenario, this.#world, this.#instances, this.#clock);
+    return forecastUnmetMustSurvive(this.#scenario, this.#clusterView, this.#instances, this.#clock);
   }
 
   async #place(instance: Instance): Promise<void> {
@@ -128,7 +128,11 @@ export class ControllerForecast implements Disposable {
     // A renamed instance stays on the member of the disk that it takes over.
     if (instance.spec.renamedFrom !== undefined) return;
     const draft = toDraft(instance);
-    const outcome = await placement.run(draft, { ...deps, findUnfinished: () => undefined }, neverAborted);
+    const outcome = await instancePlacementStep.run(
+      draft,
+      { ...deps, findUnfinished: () => undefined },
+      neverAborted,
+    );
     const to = draft.status.member;
     if (to === undefined) {
       if (isWritten && outcome.reason !== 'SnapshotNotReady')
@@ -153,7 +157,7 @@ export class ControllerForecast implements Disposable {
       const stuck: Instance[] = [];
       for (const instance of waiting) {
         const draft = toDraft(instance);
-        await move.run(draft, this.#depsFor(instance), neverAborted);
+        await moveStep.run(draft, this.#depsFor(instance), neverAborted);
         if (draft.status.move !== undefined) {
           this.#noteFailedMove(instance, draft.status.move);
           this.#noteMove(draft, draft.status.move);
@@ -200,7 +204,7 @@ export class ControllerForecast implements Disposable {
     } else if (to !== undefined && stage !== 'underWay') {
       const draft = toDraft(instance);
       // For a move that waits for its turn, it is not known yet whether it will be live.
-      begin(draft, change?.move ?? { to, reason: 'Evacuation', cold: true }, this.#depsFor(instance));
+      startMove(draft, change?.move ?? { to, reason: 'Evacuation', cold: true }, this.#depsFor(instance));
       this.#noteMove(draft, draft.status.move ?? { to, reason: 'Evacuation' }, cause);
     }
   }
@@ -222,7 +226,7 @@ export class ControllerForecast implements Disposable {
 
   #depsFor(instance: Instance): InstanceDeps {
     const stored = this.#instances.get(keyOf(instance)) ?? instance;
-    return { ...buildInstanceDeps(stored, this.#world, this.#clock), isForecast: true };
+    return { ...buildInstanceDeps(stored, this.#clusterView, this.#clock), isForecast: true };
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Effect } from '../../api/plan.ts';
 import { readDiskRequests } from '../../api/storage/disk-requests.ts';
-import { findUpdate } from '../../hostagent/instance/disk/follow-image.ts';
+import { findImageUpdate } from '../../hostagent/instance/disk/follow-image.ts';
 import { findRebuildObstacle, isRebuildDue } from '../../hostagent/instance/disk/rebuild-disk.ts';
 import { findPendingRestore } from '../../hostagent/instance/disk/restore-disk.ts';
 import { findHostProblem, type HostInstanceView } from './host-instance-view.ts';
@@ -40,7 +40,7 @@ function findDiskRequest(view: HostInstanceView): DiskRequest | undefined {
   const restore = findPendingRestore(instance, disk);
   if (restore !== undefined)
     return { id: JSON.stringify(restore), effect: describeRestore(restore.snapshot) };
-  const digest = findUpdate(instance.spec, disk, parts);
+  const digest = findImageUpdate(instance.spec, disk, parts);
   const message = 'the root disk is rebuilt for another image, because of rebuildOnImageUpdate';
   return digest === undefined ? undefined : { id: digest, effect: { type: 'Erase', message } };
 }

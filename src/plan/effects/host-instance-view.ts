@@ -12,7 +12,7 @@ import {
   resolveInstance,
   type InstanceParts,
   type InstanceReferenceLookup,
-  type Resolution,
+  type InstanceResolution,
 } from '../../hostagent/instance/spec/resolve-instance.ts';
 import { createReferenceLookup } from '../../hostagent/instance/spec/create-reference-lookup.ts';
 import { findKeepStoppedReason } from '../../hostagent/instance/start/find-keep-stopped-reason.ts';
@@ -25,7 +25,7 @@ export interface HostInstanceView {
   readonly instance: Instance;
   readonly expanded: ExpandedInstance;
   readonly nics: ReadonlyMap<string, NicView>;
-  readonly resolution: Resolution;
+  readonly resolution: InstanceResolution;
   readonly parts: InstanceParts | undefined;
   readonly isWantedUp: boolean;
 }
@@ -48,20 +48,20 @@ export function readHostInstanceView(instance: Instance, view: StoreView): HostI
   const memberName = instance.status?.member ?? '';
   const stored = createReferenceLookup({ informers, memberName }, instance.metadata);
   const ports = predictNetworkPorts(instance, stored, view);
-  const world: InstanceReferenceLookup = {
+  const clusterView: InstanceReferenceLookup = {
     ...stored,
     getPort: (name) => ports.find(({ metadata }) => metadata.name === name),
   };
-  const expanded = expandWithExistingProfiles(instance, world.getProfile);
+  const expanded = expandWithExistingProfiles(instance, clusterView.getProfile);
   const accepted = withoutStaleVerdict(instance);
-  const resolution = resolveInstance(accepted, world);
+  const resolution = resolveInstance(accepted, clusterView);
   return {
     instance,
     resolution,
     expanded,
-    nics: readNics(accepted, expanded, world, view),
+    nics: readNics(accepted, expanded, clusterView, view),
     parts: resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts,
-    isWantedUp: shouldBeRunning({ stored: instance, hold: findKeepStoppedReason(instance, world) }),
+    isWantedUp: shouldBeRunning({ stored: instance, hold: findKeepStoppedReason(instance, clusterView) }),
   };
 }
 

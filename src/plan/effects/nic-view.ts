@@ -28,12 +28,12 @@ export interface NicView {
 export function readNics(
   instance: Instance,
   { devices }: ExpandedInstance,
-  world: InstanceReferenceLookup,
+  clusterView: InstanceReferenceLookup,
   view: StoreView,
 ): ReadonlyMap<string, NicView> {
   const { namespace = defaultNamespace, uid = '' } = instance.metadata;
   const read = (name: string, nic: InstanceDeviceNic): NicView => {
-    const network = world.getNetwork(nic.network);
+    const network = clusterView.getNetwork(nic.network);
     if (network === undefined)
       return { nic, network, resolved: undefined, problem: `network ${nic.network} does not exist` };
     const found = resolveNic(
@@ -41,8 +41,8 @@ export function readNics(
       name,
       nic,
       network,
-      world.getPort(deviceId(uid, name)),
-      world.memberName,
+      clusterView.getPort(deviceId(uid, name)),
+      clusterView.memberName,
     );
     const resolved = 'reason' in found ? undefined : found;
     const refusal = resolved?.host.nic?.refusal;

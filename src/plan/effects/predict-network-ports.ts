@@ -16,18 +16,18 @@ import { allocatePort } from '../../reconcilers/network/port-allocation.ts';
  */
 export function predictNetworkPorts(
   instance: Instance,
-  world: InstanceReferenceLookup,
+  clusterView: InstanceReferenceLookup,
   view: StoreView,
 ): readonly NetworkPort[] {
-  const { devices } = expandWithExistingProfiles(instance, world.getProfile);
-  return listDesiredPorts(instance, devices, world.getNetwork).map((desired) => {
-    const stored = world.getPort(desired.metadata.name);
+  const { devices } = expandWithExistingProfiles(instance, clusterView.getProfile);
+  return listDesiredPorts(instance, devices, clusterView.getNetwork).map((desired) => {
+    const stored = clusterView.getPort(desired.metadata.name);
     if (stored !== undefined && staysRefused(stored, desired)) return stored;
     const kept = stored?.spec.network === desired.spec.network ? stored.status : undefined;
     const port = { ...desired, status: { ...kept } };
     const outcome = allocatePort(port, {
       claims: new AllocationRegistry(),
-      getNetwork: world.getNetwork,
+      getNetwork: clusterView.getNetwork,
       listNetworks: () => view.list(networks),
       listSeenAddresses: () => (instance.status?.addresses ?? []).map(({ address }) => address),
     });

@@ -35,7 +35,7 @@ import { listItemsToBackUp } from '../../backup/list-items-to-back-up.ts';
 import type { Clock } from '../../base/clock.ts';
 import { listVolumesCopiedOnMove, listLocalVolumes } from '../../controllers/views/carried-volumes.ts';
 import { gatherHealingInputs } from '../../controllers/views/failure-view.ts';
-import type { World } from '../../controllers/views/world.ts';
+import type { ClusterView } from '../../controllers/views/cluster-view.ts';
 import { uidOf } from '../../hostagent/agent-tools.ts';
 import { predictCopy } from '../../operations/plan-copy.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
@@ -82,16 +82,16 @@ export function mayWeakenHealing(scenario: Scenario): boolean {
 }
 
 /** Compares each instance's status with what the controllers would find after the writes. */
-export function forecastHealingChanges(scenario: Scenario, world: World, clock: Clock): void {
-  const failure = gatherHealingInputs(world, clock);
+export function forecastHealingChanges(scenario: Scenario, clusterView: ClusterView, clock: Clock): void {
+  const failure = gatherHealingInputs(clusterView, clock);
   const renamed = new Set(
     scenario.listCreated(instances).map((one) => keyInNamespaceOf(one, one.spec.renamedFrom ?? '')),
   );
-  for (const instance of world.informers.instances.list().filter(wantsHealing)) {
+  for (const instance of clusterView.informers.instances.list().filter(wantsHealing)) {
     if (scenario.isWritten(instances, instance.metadata) || renamed.has(keyOf(instance))) continue;
     const { copy, next = copy } = instance.status?.standby ?? {};
-    const carried = listVolumesCopiedOnMove(instance, world).map(keyOf);
-    const shared = listLocalVolumes(instance, world).find(
+    const carried = listVolumesCopiedOnMove(instance, clusterView).map(keyOf);
+    const shared = listLocalVolumes(instance, clusterView).find(
       (one) => isVolumeInStandbySync(next, one) && !carried.includes(keyOf(one)),
     );
     const healable = isTrue(instance.status, healableCondition)

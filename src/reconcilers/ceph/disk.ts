@@ -9,7 +9,7 @@ import { isOnline } from '../member/availability.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
 import { findReport, type CephDeps } from './ceph-view.ts';
 
-export const diskFinalizer: Step<CephDisk, CephDeps> = {
+export const diskFinalizerStep: Step<CephDisk, CephDeps> = {
   run(draft, deps) {
     const { metadata } = draft;
     if (!isDeleting(metadata)) addFinalizer(metadata, inUseFinalizer);
@@ -18,7 +18,7 @@ export const diskFinalizer: Step<CephDisk, CephDeps> = {
   },
 };
 
-export const diskReady: Step<Draft<CephDisk>, CephDeps> = {
+export const diskReadyStep: Step<Draft<CephDisk>, CephDeps> = {
   condition: 'Ready',
   run(draft, deps) {
     const { cluster, report, osd, member, part } = look(draft, deps);

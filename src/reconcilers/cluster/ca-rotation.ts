@@ -89,7 +89,7 @@ function chooseMove(
 }
 
 /** Advances the CA rotation by one step when possible, and reports its progress. */
-export const caRotation: Step<Draft<Cluster>, CaRotationDeps> = {
+export const caRotationStep: Step<Draft<Cluster>, CaRotationDeps> = {
   condition: rotationCondition,
   async run(_cluster, deps, signal) {
     const view = deps.exchange();

@@ -48,14 +48,14 @@ type Listed = NonNullable<MaintenanceReviewStatus['instances']>[number];
 type Outcome = Omit<Listed, 'name' | 'stopped'> & { readonly message: string };
 export type PredictedOutcome = Outcome & Pick<Listed, 'name' | 'stopped'>;
 
-export interface Failure {
+export interface FailurePrediction {
   readonly quorumProblem: string | undefined;
   /** The predicted outcome for each instance, by key. An unaffected instance has no entry. */
   readonly fates: ReadonlyMap<string, PredictedOutcome>;
 }
 
 /** Predicts what automatic healing would do if these members failed now, at once. */
-export function predictFailure(lost: readonly string[], deps: FailureDeps): Failure {
+export function predictFailure(lost: readonly string[], deps: FailureDeps): FailurePrediction {
   const members = deps.listMembers();
   const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
   const quorumProblem = findQuorumLossReason(lost, members);

@@ -10,7 +10,7 @@ import { keyOf } from '../../api/resource.ts';
 import {
   findQuorumLossReason,
   predictFailure,
-  type Failure,
+  type FailurePrediction,
   type FailureDeps,
   type PredictedOutcome,
 } from './predict-failure.ts';
@@ -49,7 +49,7 @@ export function mustSurviveScenario({ object }: Workload, { scope }: FailureScen
 /** Returns why the workload would not survive the failure, or undefined. The text names no object of another namespace. */
 export function findSurvivalProblem(
   { object, instances }: Workload,
-  { fates }: Pick<Failure, 'fates'>,
+  { fates }: Pick<FailurePrediction, 'fates'>,
 ): string | undefined {
   const placed = instances.filter(({ status }) => status?.member !== undefined);
   const down = placed.filter((one) => !survives(one, fates.get(keyOf(one))));

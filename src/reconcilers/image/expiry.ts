@@ -15,8 +15,8 @@ export interface ExpiryDeps {
 
 const dayMs = 24 * 3_600_000;
 
-/** Deletes an expired image. Runs after `inUse`, whose condition records since when the image has been unused. */
-export const expiry: Step<Draft<Image>, ExpiryDeps> = {
+/** Deletes an expired image. Runs after `inUseStep`, whose condition records since when the image has been unused. */
+export const imageExpiryStep: Step<Draft<Image>, ExpiryDeps> = {
   async run(draft, { nowMs, cacheExpiryDays, isAwaited, remove }, signal) {
     if (hasExpired(draft, nowMs(), cacheExpiryDays()) && !isAwaited()) await remove(draft, signal);
     return settled;

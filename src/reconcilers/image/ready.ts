@@ -10,7 +10,7 @@ export interface ReadyDeps {
 }
 
 /** An image is ready as soon as one member has it, because the other members fetch it from there. */
-export const ready: Step<Draft<Image>, ReadyDeps> = {
+export const imageReadyStep: Step<Draft<Image>, ReadyDeps> = {
   condition: 'Ready',
   progressReasons: ['NotImported'],
   run(draft, { hasMember }) {

@@ -22,7 +22,7 @@ export interface ReplicasDeps {
  * Decides which members must have a copy. Copies are only added: lowering the minimum deletes nothing, and an offline member
  * keeps its copy while another member gets one in its place.
  */
-export const replicas: Step<Draft<Image>, ReplicasDeps> = {
+export const imageReplicasStep: Step<Draft<Image>, ReplicasDeps> = {
   condition: 'Replicated',
   progressReasons: ['Replicating'],
   run(draft, deps) {

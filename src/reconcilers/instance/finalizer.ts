@@ -11,7 +11,7 @@ export interface FinalizerDeps {
  * Restores the finalizer of a placed instance. The API server adds it together with the placement, and the host's agent
  * removes it after cleaning up; this step removes it only if no host can have any data.
  */
-export const finalizer: Step<Instance, FinalizerDeps> = {
+export const instanceFinalizerStep: Step<Instance, FinalizerDeps> = {
   run({ metadata, status }, { hasMember }) {
     const member = status?.member;
     if (!isDeleting(metadata)) {

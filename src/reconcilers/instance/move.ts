@@ -6,7 +6,7 @@ import { enterPhase } from '../../api/placement/move-phases.ts';
 import { cannotMoveReason, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
-import { begin, restartMove, haveDisksChanged } from '../move/begin.ts';
+import { startMove, restartMove, haveDisksChanged } from '../move/begin.ts';
 import { endMove, findMoveResult, findGraceMs } from '../move/end.ts';
 import type { MoveDeps } from '../move/move-deps.ts';
 import { findObstacle, findRetryMs, findTarget, findTargetObstacle } from '../move/obstacles.ts';
@@ -21,7 +21,7 @@ const queueRecheckMs = 1_000;
  * Begins, hands over and ends moves; the two hosts write the phases in between (see `movePhases`). It is the first step: an
  * instance that was stopped for a move must not stay stopped because something else is wrong with it.
  */
-export const move: Step<Draft<Instance>, MoveDeps> = {
+export const moveStep: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { status } = draft;
     if (status.move !== undefined) advance(draft, status.move, deps);
@@ -31,14 +31,14 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
       status.move === undefined && findRetryMs(draft, deps) === 0 ? findTarget(draft, deps) : undefined;
     if (typeof to === 'string') {
       deps.assume(keyOf(draft), to);
-      begin(draft, { to, reason: 'Requested' }, deps);
+      startMove(draft, { to, reason: 'Requested' }, deps);
     }
     return settled;
   },
 };
 
 /** The last step. Schedules a recheck, because no event signals that the delay is over or that the target has capacity. */
-export const retryMove: Step<Draft<Instance>, MoveDeps> = {
+export const retryMoveStep: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { move: current } = draft.status;
     if (current !== undefined && current.reason !== 'Requested' && isMoveWaitingForClaim(current))
@@ -75,7 +75,7 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
     status.move = enterPhase('controller', current, 'Pending', obstacle.message);
   } else if (obstacle !== undefined)
     endMove(draft, current, { result: 'Failed', message: obstacle.message }, deps);
-  else if (phase === 'Pending') begin(draft, current, deps);
+  else if (phase === 'Pending') startMove(draft, current, deps);
   else if (haveDisksChanged(draft, current, deps)) restartMove(draft, current, deps);
   else if (phase === 'Copied') handOver(draft, current, deps);
 }

@@ -26,8 +26,8 @@ const unfinishedRecheckMs = 250;
 const strayRecheckMs = 5_000;
 const unreportedRecheckMs = 2_000;
 
-/** Chooses a member for an unplaced instance. Moving a placed instance is handled by the `move` step. */
-export const placement: Step<Draft<Instance>, PlacementDeps> = {
+/** Chooses a member for an unplaced instance. Moving a placed instance is handled by `moveStep`. */
+export const instancePlacementStep: Step<Draft<Instance>, PlacementDeps> = {
   condition: 'Placed',
   run(draft, deps) {
     const { status } = draft;

@@ -34,21 +34,21 @@ import { findTakenAddress, listHeldAddresses, type AddressHolders } from './take
 import { describeUnsupportedSettings } from '../../api/instance/machines.ts';
 
 export interface ResolveReferencesDeps extends AddressHolders {
-  readonly images: Lookup<Image>;
-  readonly profiles: Lookup<Profile>;
-  readonly networks: Lookup<Network>;
-  readonly acls: Lookup;
-  readonly pools: Lookup<StoragePool>;
-  readonly volumes: Lookup;
-  readonly members: Lookup;
-  readonly clusterGroups: Lookup;
-  readonly placementGroups: Lookup;
-  readonly snapshots: Lookup;
+  readonly images: ReferenceLookup<Image>;
+  readonly profiles: ReferenceLookup<Profile>;
+  readonly networks: ReferenceLookup<Network>;
+  readonly acls: ReferenceLookup;
+  readonly pools: ReferenceLookup<StoragePool>;
+  readonly volumes: ReferenceLookup;
+  readonly members: ReferenceLookup;
+  readonly clusterGroups: ReferenceLookup;
+  readonly placementGroups: ReferenceLookup;
+  readonly snapshots: ReferenceLookup;
   readonly hostAccess: HostAccess;
 }
 
 /** The informer cache of one kind, limited to the instance's namespace if the kind is namespaced. */
-export interface Lookup<T extends KubernetesObject = KubernetesObject> {
+export interface ReferenceLookup<T extends KubernetesObject = KubernetesObject> {
   readonly get: (name: string) => T | undefined;
   readonly listNames: () => readonly string[];
 }
@@ -228,7 +228,7 @@ function firstMissing(
   instance: Instance,
   kind: string,
   names: readonly string[],
-  lookup: Lookup,
+  lookup: ReferenceLookup,
 ): Blocked | undefined {
   for (const name of names) {
     const found = lookup.get(name);
@@ -241,7 +241,7 @@ function firstMissing(
   return undefined;
 }
 
-function existing({ listNames }: Lookup): string {
+function existing({ listNames }: ReferenceLookup): string {
   const names = listNames();
   return names.length === 0 ? 'there is none' : `available: ${formatTruncatedNames(names)}`;
 }

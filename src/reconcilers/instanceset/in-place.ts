@@ -42,7 +42,7 @@ import {
   waitingOutcome,
   type RolloutStep,
   type RolloutInput,
-  type Write,
+  type RolloutWrite,
 } from './rollout-step.ts';
 
 interface ReplicaStep {
@@ -52,7 +52,7 @@ interface ReplicaStep {
   readonly isQueued?: true;
   /** The action in progress on the replica, or what the rollout waits for. */
   readonly activity?: string;
-  readonly write?: Write | undefined;
+  readonly write?: RolloutWrite | undefined;
 }
 
 // The snapshot taken before a replica's update is valid for 300 s, because a rollback to an older one would lose more data
@@ -146,7 +146,11 @@ function planReplica(
   const claim = findOtherDisruptionClaim(replica);
   if (claim !== undefined)
     return { replica, record: withoutTimes(record), activity: `${record.name}: ${describeClaim(claim)}` };
-  const write: Write = { verb: 'update', before: replica, object: markChangedByRollout(target, rollout) };
+  const write: RolloutWrite = {
+    verb: 'update',
+    before: replica,
+    object: markChangedByRollout(target, rollout),
+  };
   const change = { replica, record: withoutTimes(record), activity: `changing ${record.name}`, write };
   return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);
 }

@@ -16,7 +16,7 @@ import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';
 import { trackDeadline, type Rollout } from './rollout-record.ts';
-import { waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { waitingOutcome, type RolloutStep, type RolloutInput, type RolloutWrite } from './rollout-step.ts';
 
 /** The next step towards the end state in `situation.plan`, apart from scaling. */
 export function planRollout(situation: RolloutInput): RolloutStep {
@@ -35,7 +35,7 @@ export function planRollout(situation: RolloutInput): RolloutStep {
 /** Plans a pass while no in-place rollout is in progress. `rollout` is the last one, if it is still stored. */
 function planIdle(situation: RolloutInput, rollout: Rollout | undefined): RolloutStep {
   const { set, plan } = situation;
-  const cleanup = listOwnSnapshots(situation).map((object): Write => ({ verb: 'delete', object }));
+  const cleanup = listOwnSnapshots(situation).map((object): RolloutWrite => ({ verb: 'delete', object }));
   if (rollout?.phase === 'RollbackFailed' && cleanup.length > 0)
     return {
       writes: listOwnSnapshots(situation).map(release),
@@ -86,7 +86,7 @@ function listOwnSnapshots({ set, kept, listSnapshots }: RolloutInput): readonly 
 }
 
 /** Removes the rollout's label so that the snapshot is kept for the user. It may be the only good copy of the disk. */
-function release(before: Snapshot): Write {
+function release(before: Snapshot): RolloutWrite {
   const { [rolloutSnapshotLabel]: _set, ...labels } = before.metadata.labels ?? {};
   return { verb: 'update', before, object: { ...before, metadata: { ...before.metadata, labels } } };
 }

@@ -30,13 +30,13 @@ import {
   type RolloutStep,
   type RolloutInput,
   type NamespaceObjects,
-  type Write,
+  type RolloutWrite,
 } from './rollout-step.ts';
 
 export interface SetStep {
   readonly status: InstanceSetStatus;
   /** The writes of a batch are sent in order. If the API rejects one, only the rest of its batch is skipped. */
-  readonly batches: readonly (readonly Write[])[];
+  readonly batches: readonly (readonly RolloutWrite[])[];
   readonly outcome: Outcome;
 }
 
@@ -87,7 +87,7 @@ export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs
 }
 
 /** Creates the volumes that existing replicas lack, as after the set was recreated with a different volume claim. */
-function planMissingVolumes({ set, kept, hasVolume }: RolloutInput): readonly Write[] {
+function planMissingVolumes({ set, kept, hasVolume }: RolloutInput): readonly RolloutWrite[] {
   return kept
     .flatMap(({ metadata }) => buildVolumes(set, metadata.name))
     .filter(({ metadata }) => !hasVolume(metadata.name))
@@ -95,7 +95,7 @@ function planMissingVolumes({ set, kept, hasVolume }: RolloutInput): readonly Wr
 }
 
 /** Replaces the replicas that never got a member, because they came from this template while it had a former name. */
-function planMisnamed({ set, kept }: RolloutInput): readonly Write[] {
+function planMisnamed({ set, kept }: RolloutInput): readonly RolloutWrite[] {
   if (set.metadata.annotations?.[sameTemplateAnnotation] === undefined) return [];
   const listTargets = (one: Instance) => findReferences(one, isDependency).map(({ targets }) => targets);
   return kept
@@ -114,7 +114,7 @@ function planScaling(
   step: RolloutStep,
   owned: readonly Instance[],
   surge: readonly Instance[],
-): { readonly writes: readonly Write[]; readonly outcome?: Outcome } {
+): { readonly writes: readonly RolloutWrite[]; readonly outcome?: Outcome } {
   const present = new Set(owned.map(({ metadata }) => metadata.name));
   const missing = [...plan.create, ...plan.surge].filter(({ metadata }) => !present.has(metadata.name));
   const remove = plan.remove.filter((one) => !surge.includes(one));
@@ -133,8 +133,8 @@ function planScaling(
   const taken = missing.find(({ metadata }) => hasInstance(metadata.name))?.metadata.name;
   return {
     writes: [
-      ...remove.map((object): Write => ({ verb: 'delete', object })),
-      ...create.map((object): Write => ({ verb: 'create', object })),
+      ...remove.map((object): RolloutWrite => ({ verb: 'delete', object })),
+      ...create.map((object): RolloutWrite => ({ verb: 'create', object })),
     ],
     outcome:
       taken === undefined

@@ -6,7 +6,7 @@ import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 import { planStep, type SetStep } from './plan-step.ts';
-import { waitingOutcome, type NamespaceObjects, type Write } from './rollout-step.ts';
+import { waitingOutcome, type NamespaceObjects, type RolloutWrite } from './rollout-step.ts';
 
 export interface ReplicasDeps extends NamespaceObjects {
   readonly nowMs: () => number;
@@ -14,14 +14,14 @@ export interface ReplicasDeps extends NamespaceObjects {
   readonly listOrphans: () => readonly Instance[];
   /** Whether the API has the cached version of the set's spec, and is not deleting the set. */
   readonly isCurrent: (signal: AbortSignal) => Promise<boolean>;
-  readonly write: (write: Write, signal: AbortSignal) => Promise<unknown>;
+  readonly write: (write: RolloutWrite, signal: AbortSignal) => Promise<unknown>;
 }
 
 // The limit of writes per pass, so that a large set does not hold a worker for long. The writes requeue the set, so the
 // rest follows in later passes.
 const writesMax = 50;
 
-export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
+export const replicasStep: Step<Draft<InstanceSet>, ReplicasDeps> = {
   condition: readyCondition,
   async run(draft, deps, signal) {
     const { status, batches, outcome } = planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
@@ -46,7 +46,7 @@ export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
 };
 
 function planAdoption(set: InstanceSet, { listOrphans }: ReplicasDeps): SetStep | undefined {
-  const writes = listOrphans().flatMap((before): Write | [] => {
+  const writes = listOrphans().flatMap((before): RolloutWrite | [] => {
     const object = asAdoptedReplica(set, before);
     return object === undefined ? [] : { verb: 'update', before, object };
   });

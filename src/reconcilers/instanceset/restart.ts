@@ -15,7 +15,7 @@ import {
 } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { shouldServe, needsRestart, withAnnotations } from './replica-state.ts';
-import { waitingOutcome, type RolloutStep, type RolloutInput, type Write } from './rollout-step.ts';
+import { waitingOutcome, type RolloutStep, type RolloutInput, type RolloutWrite } from './rollout-step.ts';
 
 /** A failed restart is retried when its Operation expires. */
 const ttlSecondsAfterFinished = 600;
@@ -39,7 +39,7 @@ function buildRestart({ set }: RolloutInput, { metadata }: Instance, cause: stri
 }
 
 /** Restarts a replica whose member reports that a spec change needs a restart. */
-export function planNeededRestart(situation: RolloutInput, replica: Instance): Write | undefined {
+export function planNeededRestart(situation: RolloutInput, replica: Instance): RolloutWrite | undefined {
   if (!needsRestart(replica) || findSpecRejection(replica) !== undefined) return undefined;
   const object = buildRestart(
     situation,
@@ -67,12 +67,12 @@ export function planRestarts(situation: RolloutInput): RolloutStep {
   );
   const next = chooseReplicasToDisrupt(situation, [...candidates], busy.length);
   const writes = [
-    ...done.map((before): Write => ({
+    ...done.map((before): RolloutWrite => ({
       verb: 'update',
       before,
       object: withAnnotations(before, { [restartedAnnotation]: restartedAt }),
     })),
-    ...next.map((one): Write => ({ verb: 'create', object: build(one) })),
+    ...next.map((one): RolloutWrite => ({ verb: 'create', object: build(one) })),
   ];
   const failed = [...underway]
     .map(find)

@@ -1,5 +1,5 @@
 import { nameCapture } from '../../api/capture/build-capture.ts';
-import { hasVolumes } from '../../api/capture/with-volumes.ts';
+import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
@@ -32,7 +32,7 @@ import {
   waitingOutcome,
   type RolloutStep,
   type RolloutInput,
-  type Write,
+  type RolloutWrite,
 } from './rollout-step.ts';
 
 interface Recorded {
@@ -43,7 +43,7 @@ interface Recorded {
 interface ReplicaStep extends Recorded {
   /** What the rollback waits for on this replica. Absent when the replica is done, or is waiting for its turn. */
   readonly activity?: string;
-  readonly write?: Write | undefined;
+  readonly write?: RolloutWrite | undefined;
   /** Why the replica's disk cannot be restored. */
   readonly loss?: string;
 }
@@ -124,7 +124,7 @@ function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record
   });
   if (diskID !== readDiskID(replica)) return keepDisk('it was restored or rebuilt during the rollout');
   if (snapshot === undefined || isDeleting(snapshot.metadata)) return keepDisk('its snapshot was deleted');
-  if (hasVolumes(snapshot))
+  if (includesVolumeSnapshots(snapshot))
     return {
       ...step,
       write: {
@@ -161,7 +161,7 @@ function buildRestore({ set }: RolloutInput, { id }: Rollout, { name, diskID }: 
 }
 
 function followRevert(situation: RolloutInput, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
-  const wait = (activity: string, isTimed: boolean, write?: Write): ReplicaStep => ({
+  const wait = (activity: string, isTimed: boolean, write?: RolloutWrite): ReplicaStep => ({
     replica,
     activity,
     write,

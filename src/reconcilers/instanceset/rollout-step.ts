@@ -10,7 +10,7 @@ import type { ReplicasPlan } from './plan-replicas.ts';
 export type RolloutManagedObject = Instance | Operation | Snapshot | StorageVolume;
 
 /** Each write can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
-export type Write =
+export type RolloutWrite =
   /** A conditional deletion fails if the object has changed, as when another disruption has claimed it. */
   | {
       readonly verb: 'create' | 'delete';
@@ -42,7 +42,7 @@ export interface RolloutInput extends NamespaceObjects {
 }
 
 export interface RolloutStep {
-  readonly writes: readonly Write[];
+  readonly writes: readonly RolloutWrite[];
   readonly outcome: Outcome;
   /** The next `status.rollout`. */
   readonly rollout?: InstanceSetStatusRollout | undefined;

@@ -46,7 +46,7 @@ const shownMax = 1_000;
 const keptMs = 600_000;
 
 /** Deletes reviews that their clients left behind. */
-export const expiry: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'>> = {
+export const reviewExpiryStep: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'>> = {
   async run({ metadata: { creationTimestamp = '' } }, { nowMs, remove }, signal) {
     if (nowMs() - Date.parse(creationTimestamp) > keptMs) await remove(signal);
     return settled;

@@ -19,7 +19,7 @@ export interface DatabaseNodeView {
 }
 
 /** Reports the member's Raft roles together with the roles in its spec. */
-export const databaseRole: Step<Draft<Member>, DatabaseRoleDeps> = {
+export const databaseRoleStep: Step<Draft<Member>, DatabaseRoleDeps> = {
   run(draft, { nodeOf, upstreamOf }) {
     const node = nodeOf(draft.metadata.name);
     if (node === undefined) return settled;

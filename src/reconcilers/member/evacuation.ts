@@ -11,7 +11,7 @@ export interface EvacuationDeps {
 const shownMax = 50;
 
 /** Reports what is left of an evacuation or a restore. The maintenance controller does the work. */
-export const evacuationProgress: Step<Draft<Member>, EvacuationDeps> = {
+export const evacuationProgressStep: Step<Draft<Member>, EvacuationDeps> = {
   run(draft, { planOf }) {
     const left = planOf(draft)
       .filter(({ stage }) => stage !== 'done')

@@ -6,7 +6,7 @@ export interface InstanceCountDeps {
   readonly countInstances: (member: string) => number;
 }
 
-export const instanceCount: Step<Draft<Member>, InstanceCountDeps> = {
+export const instanceCountStep: Step<Draft<Member>, InstanceCountDeps> = {
   run(draft, { countInstances }) {
     draft.status.instanceCount = countInstances(draft.metadata.name);
     return settled;

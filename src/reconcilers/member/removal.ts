@@ -66,7 +66,7 @@ const deletedAtOnce = 50;
  * Removes a deleted Member from the cluster. Data that only this member has blocks the removal, unless an operator has forced
  * it. Its instances are then deleted, not placed again: they would come back empty, and the host may still run them.
  */
-export const removal: Step<Draft<Member>, RemovalDeps> = {
+export const memberRemovalStep: Step<Draft<Member>, RemovalDeps> = {
   condition: 'Removed',
   async run(draft, deps, signal) {
     const { metadata, status } = draft;

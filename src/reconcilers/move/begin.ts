@@ -10,7 +10,7 @@ import { findDiskMoveBlocker } from './find-disk-move-blocker.ts';
 import type { MoveDeps } from './move-deps.ts';
 import { isAwaitedByEvacuation } from './obstacles.ts';
 
-export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
+export function startMove(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void {
   const { listCarried, movesLive, nowMs } = deps;
   const { metadata, status } = draft;
   const volumes = listCarried(draft).map(toMovingVolume);
@@ -53,7 +53,7 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
  */
 export function restartMove(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const message = 'its volumes or its pool were changed during the move';
-  if (current.reason === 'Requested' && !isAwaitedByEvacuation(draft, deps)) begin(draft, current, deps);
+  if (current.reason === 'Requested' && !isAwaitedByEvacuation(draft, deps)) startMove(draft, current, deps);
   else endMove(draft, current, { result: 'Failed', message }, deps);
 }
 

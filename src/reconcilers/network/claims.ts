@@ -3,7 +3,7 @@ import type { Network } from '../../api/generated/network.ts';
 import { overlaps } from '../../base/net/subnets.ts';
 
 /** A value that is unique in its scope: an address or subnet in a network, or a tunnel ID. */
-export interface Claim {
+export interface AllocationClaim {
   readonly scope: string;
   readonly value: string;
 }
@@ -18,16 +18,16 @@ export const routeScope = '#routes';
  */
 export class AllocationRegistry {
   readonly #holders = new Map<string, Map<string, string>>();
-  readonly #held = new Map<string, Claim[]>();
+  readonly #held = new Map<string, AllocationClaim[]>();
 
-  isFreeFor(holder: string, { scope, value }: Claim): boolean {
+  isFreeFor(holder: string, { scope, value }: AllocationClaim): boolean {
     const holders = this.#holders.get(scope) ?? new Map<string, string>();
     if (scope !== routeScope) return (holders.get(value) ?? holder) === holder;
     return holders.entries().every(([subnet, other]) => other === holder || !overlaps(subnet, value));
   }
 
   /** Adds claims and keeps the holder's earlier ones: until the write is observed, either set may be the stored one. */
-  add(holder: string, claims: readonly Claim[]): void {
+  add(holder: string, claims: readonly AllocationClaim[]): void {
     for (const claim of claims) {
       const holders = this.#holders.get(claim.scope) ?? new Map<string, string>();
       if (holders.has(claim.value) || !this.isFreeFor(holder, claim)) continue;
@@ -42,7 +42,7 @@ export class AllocationRegistry {
    * Replaces the holder's claims with the stored ones. A write still in flight is for an earlier version, and will be
    * rejected.
    */
-  set(holder: string, claims: readonly Claim[]): void {
+  set(holder: string, claims: readonly AllocationClaim[]): void {
     for (const { scope, value } of this.#held.get(holder) ?? []) {
       const holders = this.#holders.get(scope);
       holders?.delete(value);
@@ -53,19 +53,19 @@ export class AllocationRegistry {
   }
 }
 
-export function claimsOfPort({ spec, status = {} }: NetworkPort): readonly Claim[] {
+export function claimsOfPort({ spec, status = {} }: NetworkPort): readonly AllocationClaim[] {
   return [
     ...within(spec.network, [status.hwaddr, status.ipv4Address, status.ipv6Address]),
     ...within(routeScope, status.routes ?? []),
   ];
 }
 
-export function claimsOfNetwork({ metadata, status = {} }: Network): readonly Claim[] {
+export function claimsOfNetwork({ metadata, status = {} }: Network): readonly AllocationClaim[] {
   const { nodes = [], tunnelId } = status;
   const addresses = nodes.flatMap((node) => [node.hwaddr, node.ipv4Address, node.ipv6Address]);
   return [...within(metadata.name, addresses), ...within(tunnelScope, [tunnelId?.toString()])];
 }
 
-function within(scope: string, values: readonly (string | undefined)[]): readonly Claim[] {
+function within(scope: string, values: readonly (string | undefined)[]): readonly AllocationClaim[] {
   return values.filter((value) => value !== undefined).map((value) => ({ scope, value }));
 }

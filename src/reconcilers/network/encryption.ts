@@ -22,7 +22,7 @@ export interface EncryptionStatusDeps {
 const addressCount = 4_094;
 
 /** Publishes the members' WireGuard keys and addresses. Addresses are stable, as tunnels must work while musterd is down. */
-export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
+export const wireGuardPeersStep: Step<Draft<Cluster>, WireGuardPeersDeps> = {
   run(draft, { listMembers, listNetworks }) {
     const held = new Map(draft.status.wireGuardPeers?.map(({ member, address }) => [member, address]));
     draft.status.wireGuardPeers = undefined;

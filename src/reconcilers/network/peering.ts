@@ -8,7 +8,7 @@ export interface PeeringDeps {
 }
 
 /** Reports the peerings. Always settles, so that a pending peer does not block the rest of the network. */
-export const peering: Step<Draft<Network>, PeeringDeps> = {
+export const peeringStep: Step<Draft<Network>, PeeringDeps> = {
   condition: 'Peered',
   isBookkeeping: true,
   run(draft, { getNetwork }) {

@@ -34,7 +34,7 @@ interface Asking {
 type Choice = Outcome | string | undefined;
 
 /** Allocates a port's addresses, which it keeps for as long as they fit the network and the port's spec. */
-export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
+export const portAllocationStep: Step<Draft<NetworkPort>, PortAllocationDeps> = {
   condition: 'Allocated',
   isBookkeeping: true,
   run: allocatePort,

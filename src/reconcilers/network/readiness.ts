@@ -6,7 +6,7 @@ import { formatTruncatedNames } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 
 /** A blocking firewall is reported but leaves the network ready: it is only inferred from its rules, and may be intentional. */
-export const readiness: Step<Draft<Network>, ReadyDeps> = {
+export const readinessStep: Step<Draft<Network>, ReadyDeps> = {
   condition: 'Ready',
   run(draft, { listOnlineMembers }) {
     const { members = [] } = draft.status;

@@ -1,4 +1,4 @@
-import type { Atom, Row, Table, Value } from './rows.ts';
+import type { OvsdbAtom, Row, Table, OvsdbValue } from './rows.ts';
 
 /** A row with our marker, with its columns in RFC 7047 format. */
 export interface ExistingManagedRow {
@@ -8,7 +8,7 @@ export interface ExistingManagedRow {
   readonly columns: Readonly<Record<string, unknown>>;
 }
 
-export type Operation = Readonly<Record<string, unknown>>;
+export type OvsdbOperation = Readonly<Record<string, unknown>>;
 
 export const rowKeyExternalId = 'muster-key';
 
@@ -20,20 +20,20 @@ export function planTransaction(
   roots: readonly Row[],
   found: readonly ExistingManagedRow[],
   marks: Readonly<Record<string, string>>,
-): readonly Operation[] {
+): readonly OvsdbOperation[] {
   const wanted = collect(roots, new Map());
   const known = new Map(found.map((one) => [idOf(one), one]));
   const names = new Map([...wanted.keys()].map((id, index) => [id, `row${index}`]));
-  const encodeAtom = (atom: Atom): unknown => {
+  const encodeAtom = (atom: OvsdbAtom): unknown => {
     if (typeof atom !== 'object') return atom;
     const uuid = known.get(idOf(atom))?.uuid;
     return uuid === undefined ? ['named-uuid', names.get(idOf(atom))] : ['uuid', uuid];
   };
-  const encode = (value: Value): unknown => {
+  const encode = (value: OvsdbValue): unknown => {
     if (typeof value !== 'object' || 'table' in value) return encodeAtom(value);
     return 'size' in value ? ['map', [...value]] : ['set', [...new Set(value)].map(encodeAtom)];
   };
-  const writes = [...wanted].flatMap(([id, { table, key, columns }]): Operation[] => {
+  const writes = [...wanted].flatMap(([id, { table, key, columns }]): OvsdbOperation[] => {
     const encoded = Object.entries(columns).map(([name, value]) => [name, encode(value)] as const);
     const there = known.get(id);
     if (there === undefined) {
@@ -57,7 +57,7 @@ export function planTransaction(
   return [...stale.map((one) => ({ op: 'delete', table: one.table, where: whereIs(one) })), ...writes];
 }
 
-function collect(values: Iterable<Value>, into: Map<string, Row>): ReadonlyMap<string, Row> {
+function collect(values: Iterable<OvsdbValue>, into: Map<string, Row>): ReadonlyMap<string, Row> {
   for (const value of values) {
     if (typeof value !== 'object' || 'size' in value) continue;
     if (!('table' in value)) collect(value, into);

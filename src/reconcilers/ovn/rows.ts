@@ -21,16 +21,16 @@ export const tables = [
 ] as const;
 
 export type Table = (typeof tables)[number];
-export type Atom = Row | boolean | number | string;
+export type OvsdbAtom = Row | boolean | number | string;
 export type OvsdbMap = ReadonlyMap<string, string>;
-export type Value = Atom | OvsdbMap | readonly Atom[];
+export type OvsdbValue = OvsdbAtom | OvsdbMap | readonly OvsdbAtom[];
 
 /** A desired row, with the rows that it refers to. Unlisted columns are left unchanged. */
 export interface Row {
   readonly table: Table;
   /** Unique within its table and owner. */
   readonly key: string;
-  readonly columns: Readonly<Record<string, Value>>;
+  readonly columns: Readonly<Record<string, OvsdbValue>>;
 }
 
 export function row(table: Table, key: string, columns: Row['columns']): Row {

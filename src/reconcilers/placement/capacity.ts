@@ -7,7 +7,7 @@ import {
   overcommitSettings,
   overcommitExcessOf,
 } from '../../api/placement/allocatable.ts';
-import { readBytes, toMebibytes, type Demand } from '../../api/placement/demand.ts';
+import { readBytes, toMebibytes, type ResourceDemand } from '../../api/placement/demand.ts';
 import { isVolumeOnOrMovingTo } from '../../api/placement/move.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { GetPerMemberStatus } from './fitness.ts';
@@ -15,7 +15,7 @@ import type { Filter } from './filter-hosts.ts';
 
 /** Compares reservations, never current usage, with a member's capacity, so that the result stays valid. */
 export function buildCapacityFilter(
-  { cpus, memoryBytes, memoryPercent: share, pool, diskBytes }: Demand,
+  { cpus, memoryBytes, memoryPercent: share, pool, diskBytes }: ResourceDemand,
   settings: ClusterPlacement,
   partsOf: GetPerMemberStatus,
   reservedByAllBytes?: number,
@@ -58,7 +58,7 @@ export interface AttachedVolume {
  */
 export function buildVolumeFilters(
   attachedVolumes: readonly AttachedVolume[],
-  demand: Demand,
+  demand: ResourceDemand,
   settings: ClusterPlacement,
   partsOf: GetPerMemberStatus,
 ): readonly Filter[] {

@@ -1,6 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { selects, type AffinityTerm, type Labels, type LabelSelector } from '../../api/label-selector.ts';
+import {
+  matchesSelector,
+  type AffinityTerm,
+  type Labels,
+  type LabelSelector,
+} from '../../api/label-selector.ts';
 
 /** The properties of an instance that other instances' rules can match. */
 export interface AffinityTraits {
@@ -48,7 +53,7 @@ export class InstanceCountsByTraits {
   selectedBy(namespace: string, selector: LabelSelector): readonly InstanceEquivalenceClass[] {
     const [first] = Object.entries(selector.matchLabels ?? {});
     const likely = this.#find(first === undefined ? namespace : `${namespace} label ${first.join('=')}`);
-    return likely.filter(({ labels }) => selects(selector, labels));
+    return likely.filter(({ labels }) => matchesSelector(selector, labels));
   }
 
   #find(entry: string): readonly InstanceEquivalenceClass[] {

@@ -1,6 +1,6 @@
 import type { Instance, InstancePlacement } from '../../api/generated/instance.ts';
 import { affinityTraitsOf, type AffinityTraits } from './cohorts.ts';
-import { labelOf, selects, type AffinityTerm } from '../../api/label-selector.ts';
+import { labelOf, matchesSelector, type AffinityTerm } from '../../api/label-selector.ts';
 import type { Host, ReservationLedger } from './ledger.ts';
 import type { Filter, Rules, Score } from './filter-hosts.ts';
 
@@ -32,7 +32,7 @@ export function buildLabelRules(instance: Instance, scene: Scene): Rules {
   const own = affinityTraitsOf(instance);
   const toMembers = memberAffinity.map(({ labelSelector, weight }, index): Term => ({
     weight,
-    holds: ({ labels }) => selects(labelSelector, labels),
+    holds: ({ labels }) => matchesSelector(labelSelector, labels),
     against: `is not selected by memberAffinity[${index}]`,
   }));
   const terms = [
@@ -82,7 +82,7 @@ function attract(
     abandoned,
   );
   // The first of several instances with affinity to one another has no peer to join, so it may go anywhere.
-  const isFirst = counts.size === 0 && selects(labelSelector, own.labels);
+  const isFirst = counts.size === 0 && matchesSelector(labelSelector, own.labels);
   return {
     weight,
     holds: (host) => (countAt(host, topologyKey, counts) ?? -1) >= (isFirst ? 0 : 1),
@@ -110,7 +110,7 @@ function listRepelling({ namespace, labels }: AffinityTraits, ledger: Reservatio
     .repelling(namespace)
     .flatMap(({ repels, counts }) =>
       repels
-        .filter(({ labelSelector }) => selects(labelSelector, labels))
+        .filter(({ labelSelector }) => matchesSelector(labelSelector, labels))
         .map(({ topologyKey }) => ({ topologyKey, counts })),
     );
   const byKey = Map.groupBy(found, ({ topologyKey }) => topologyKey);
@@ -135,7 +135,7 @@ function spread(
     return { filters: [], scores: [{ cost, against: `would spread it less evenly over ${topologyKey}` }] };
   }
   const fewest = eligible.reduce((min, host) => Math.min(min, cost(host)), Infinity);
-  const max = fewest + maxSkew - Number(selects(labelSelector, own.labels));
+  const max = fewest + maxSkew - Number(matchesSelector(labelSelector, own.labels));
   const unlabelled = `has no label ${topologyKey}`;
   const skewed = `would raise the skew over ${topologyKey} above ${maxSkew}`;
   const filter: Filter = (host) => {

@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../api/generated/member.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { locateStandbyCopy } from '../../api/healing/standby.ts';
-import type { Demand } from '../../api/placement/demand.ts';
+import type { ResourceDemand } from '../../api/placement/demand.ts';
 import type { PlacementReason } from '../../api/placement/placement-program.ts';
 import type { Reservation } from '../../api/placement/reservations.ts';
 import { keyOf, formatKey } from '../../api/resource.ts';
@@ -57,7 +57,7 @@ export interface PlacementInput {
   /** Filters all members by `unfitness`. */
   readonly findFit: (need: MemberRequirements) => FilteredHosts;
   readonly need: MemberRequirements;
-  readonly demand: Demand;
+  readonly demand: ResourceDemand;
   /** Whether its root disk's pool is shared by all members. */
   readonly isPoolShared: boolean;
   readonly attachedVolumes: readonly AttachedVolume[];

@@ -2,7 +2,7 @@ import { instanceType, memberSettings } from '../../api/defaults.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import type { Demand } from '../../api/placement/demand.ts';
+import type { ResourceDemand } from '../../api/placement/demand.ts';
 import type {
   CompileExpression,
   PlacementReason,
@@ -11,7 +11,11 @@ import type {
 import type { Host } from './ledger.ts';
 import type { Filter, Rules, Score } from './filter-hosts.ts';
 
-export type PlacementExpressions = (instance: Instance, demand: Demand, reason: PlacementReason) => Rules;
+export type PlacementExpressions = (
+  instance: Instance,
+  demand: ResourceDemand,
+  reason: PlacementReason,
+) => Rules;
 
 const longestProblem = 200;
 

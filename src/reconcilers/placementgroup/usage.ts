@@ -8,7 +8,7 @@ export interface UsageDeps {
 }
 
 /** Shows the group's instances and how they are spread. */
-export const usage: Step<Draft<PlacementGroup>, UsageDeps> = {
+export const groupUsageStep: Step<Draft<PlacementGroup>, UsageDeps> = {
   run(draft, { listInstances }) {
     const instances = listInstances(draft);
     const counts = new Map<string, number>();

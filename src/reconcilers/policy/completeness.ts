@@ -25,7 +25,7 @@ const directions = ['ingress', 'egress'] as const;
  * Reports why an ACL cannot be enforced. This is only informational, because members drop the traffic of such an ACL on
  * their own.
  */
-export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
+export const aclReadyStep: Step<Draft<NetworkACL>, AclDeps> = {
   condition: 'Ready',
   run(draft, { getAddressSet }) {
     const large = directions.find((direction) => countMatches([draft], direction) > maxMatches);
@@ -63,7 +63,7 @@ export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
   },
 };
 
-export const addressSetReady: Step<Draft<NetworkAddressSet>, unknown> = {
+export const addressSetReadyStep: Step<Draft<NetworkAddressSet>, unknown> = {
   condition: 'Ready',
   run(draft) {
     const bad = findBadEntry(draft);

@@ -6,7 +6,7 @@ export interface UsageDeps {
   readonly countInstances: (profile: Profile) => number;
 }
 
-export const usage: Step<Draft<Profile>, UsageDeps> = {
+export const profileUsageStep: Step<Draft<Profile>, UsageDeps> = {
   run(draft, { countInstances }) {
     draft.status.usedByCount = countInstances(draft);
     return settled;

@@ -21,7 +21,7 @@ export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
 const maxListed = 100;
 
 /** Reports the violations by objects that predate the Restriction or its tightening. It does not change those objects. */
-export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
+export const complianceStep: Step<Draft<Restriction>, ComplianceDeps> = {
   condition: 'Compliant',
   run({ spec: allowed, status }, { listObjects, ...lookups }) {
     const evaluate = { allowed, ...lookups };

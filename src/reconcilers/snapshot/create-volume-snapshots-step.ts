@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { isManagedSnapshot } from '../../api/capture/build-capture.ts';
 import {
-  hasVolumes,
+  includesVolumeSnapshots,
   listCapturedVolumes,
   readSnapshotGroup,
   volumesRequestedCondition,
@@ -70,7 +70,7 @@ export const deleteVolumeSnapshotsStep: Step<Snapshot, VolumeSnapshotsDeps> = {
   async run(draft, deps, signal) {
     const { metadata, spec, status } = draft;
     if (!isDeleting(metadata)) {
-      if (hasVolumes(draft)) addFinalizer(metadata, volumeSnapshotsFinalizer);
+      if (includesVolumeSnapshots(draft)) addFinalizer(metadata, volumeSnapshotsFinalizer);
       // Its predecessor has left its expiry on the parts.
       if (spec.renamedFrom !== undefined) await passOnExpiry(draft, deps, signal);
       return settled;

@@ -11,7 +11,7 @@ export interface ExpiryDeps {
 const longestWaitMs = 3_600_000;
 
 /** Deletes a snapshot when it expires. */
-export const expiry: Step<Draft<Snapshot>, ExpiryDeps> = {
+export const snapshotExpiryStep: Step<Draft<Snapshot>, ExpiryDeps> = {
   async run(draft, { nowMs, remove }, signal) {
     const { expiresAt } = draft.spec;
     if (expiresAt === undefined) return settled;

@@ -29,7 +29,7 @@ export const followMovedSourceStep: Step<Draft<Snapshot>, PlacementDeps> = {
 };
 
 /** Places a snapshot on the member that has its source disk. */
-export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
+export const snapshotPlacementStep: Step<Draft<Snapshot>, PlacementDeps> = {
   condition: 'Placed',
   run(draft, { getSource }) {
     const { spec, status } = draft;

@@ -11,7 +11,7 @@ interface WithMemberParts {
  * Reports the pool's health. The step always settles, because a pool with a warning is still used. The members record
  * the Events.
  */
-export const healthy: Step<WithMemberParts, ReadyDeps> = {
+export const poolHealthStep: Step<WithMemberParts, ReadyDeps> = {
   condition: 'Healthy',
   isBookkeeping: true,
   run({ status: { members = [] } }, { listOnlineMembers }) {

@@ -31,7 +31,7 @@ export const volumeFinalizerStep: Step<StorageVolume, VolumeDeps> = {
 };
 
 /** By default a volume is created on its instance's member, so users need not know that member in advance. */
-export const placement: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
+export const volumePlacementStep: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
   condition: 'Placed',
   run(draft, deps) {
     const { hasMember, findNamesake } = deps;

@@ -19,8 +19,8 @@ import { read, dryRunCreate, waitUntil } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { comesWithNamespace } from '../plan/plan-restore.ts';
 import type { RestorePlan } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, ignoreCancellation, patch, type Job } from '../restore-job.ts';
-import type { Source } from '../sources/source.ts';
+import { createWithRestoreMarker, ignoreCancellation, patch, type RestoreJob } from '../restore-job.ts';
+import type { RestoreSource } from '../sources/source.ts';
 import { consumeItem } from '../sources/trash-items.ts';
 import { releaseClaims } from './claim-instances.ts';
 import { createDisk } from './create-disks.ts';
@@ -38,7 +38,7 @@ const maxNotes = 100;
 const startupMs = 10 * 60_000;
 
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
-export async function dryRunPlan(job: Job, plan: RestorePlan): Promise<void> {
+export async function dryRunPlan(job: RestoreJob, plan: RestorePlan): Promise<void> {
   // The dry run is skipped if the disks depend on objects that the restore has yet to create, because
   // the API would reject them.
   if (plan.first.length > 0) return;
@@ -48,7 +48,7 @@ export async function dryRunPlan(job: Job, plan: RestorePlan): Promise<void> {
 }
 
 /** Creates and overwrites the plan's objects. No instance starts before every disk is in place. Returns the success message. */
-export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Promise<string> {
+export async function applyPlan(job: RestoreJob, source: RestoreSource, plan: RestorePlan): Promise<string> {
   const disks = [...plan.volumes, ...plan.instances];
   const kept = disks
     .filter((one) => one.existing !== undefined && !isSwapped(one))
@@ -98,7 +98,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
 }
 
 /** An undo has succeeded only when the service is back. */
-async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
+async function awaitServing(job: RestoreJob, plan: RestorePlan): Promise<void> {
   const names = [
     ...plan.instances.map(({ object }) => object),
     ...(await readAffectedInstances(job, plan)),
@@ -113,7 +113,7 @@ async function awaitServing(job: Job, plan: RestorePlan): Promise<void> {
   }
 }
 
-async function createDependency(job: Job, object: KubernetesObject): Promise<void> {
+async function createDependency(job: RestoreJob, object: KubernetesObject): Promise<void> {
   const resource = findResource(object);
   const created = await createWithRestoreMarker(job, resource, object).catch(ignoreReasons('AlreadyExists'));
   if (created !== undefined || !comesWithNamespace(object)) return;
@@ -125,7 +125,7 @@ async function createDependency(job: Job, object: KubernetesObject): Promise<voi
 }
 
 /** Starts the instance if it was running, and returns a replica to its set. */
-async function release(job: Job, { metadata, spec }: Instance, original: Instance): Promise<void> {
+async function release(job: RestoreJob, { metadata, spec }: Instance, original: Instance): Promise<void> {
   const current = await read(job.own, instances, metadata.name);
   if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
   if (wantsRunning(spec)) {

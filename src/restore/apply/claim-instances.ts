@@ -24,7 +24,7 @@ import {
   patchIfUnchanged,
   reread,
   update,
-  type Job,
+  type RestoreJob,
 } from '../restore-job.ts';
 
 /** The maximum duration of one attempt at a restore, and so of its claims. */
@@ -34,12 +34,12 @@ const timeoutMs = 15 * 60_000;
 const usualShutdownMs = 30_000;
 const releaseMs = 20_000;
 
-export function isClaimedBy({ restore }: Pick<Job, 'restore'>, instance: Instance): boolean {
+export function isClaimedBy({ restore }: Pick<RestoreJob, 'restore'>, instance: Instance): boolean {
   return findBackupRestoreClaim(instance)?.uid === restore.metadata.uid;
 }
 
 /** Takes the instance's claim once it is free. The instance keeps running. */
-export async function claimInstance(job: Job, instance: Instance): Promise<void> {
+export async function claimInstance(job: RestoreJob, instance: Instance): Promise<void> {
   const { own, restore } = job;
   const { name } = instance.metadata;
   const findOther = (seen: Instance): DisruptionClaim | undefined =>
@@ -81,7 +81,7 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
  * Stops the instance, and returns the stopped object. Below feature level 5 there are no claims, so the instance is
  * stopped through its spec, which another client can revert.
  */
-export async function keepStopped(job: Job, instance: Instance): Promise<Instance> {
+export async function keepStopped(job: RestoreJob, instance: Instance): Promise<Instance> {
   const { own, user } = job;
   const stopping = await retryOnConflict(async () => {
     const current = await reread(own, instances, instance);
@@ -107,7 +107,7 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
 }
 
 /** Throws unless the instance cannot have run since `keepStopped` returned it as `stopped`. */
-export function requireKeptStopped(job: Job, stopped: Instance, now: Instance): void {
+export function requireKeptStopped(job: RestoreJob, stopped: Instance, now: Instance): void {
   const isKept = isClaimedBy(job, stopped)
     ? isClaimedBy(job, now)
     : now.metadata.generation === stopped.metadata.generation;
@@ -117,7 +117,7 @@ export function requireKeptStopped(job: Job, stopped: Instance, now: Instance): 
     );
 }
 
-export async function listClaimed(job: Job): Promise<readonly Instance[]> {
+export async function listClaimed(job: RestoreJob): Promise<readonly Instance[]> {
   return (await listCreatedOrClaimedObjects(job, instances)).filter((one) => isClaimedBy(job, one));
 }
 
@@ -125,7 +125,7 @@ export async function listClaimed(job: Job): Promise<readonly Instance[]> {
  * Releases the restore's claims. It first lets the instances run and waits for their members, because the next holder
  * would mistake a stale report for a permanent hold.
  */
-export async function releaseClaims(job: Job): Promise<void> {
+export async function releaseClaims(job: RestoreJob): Promise<void> {
   const setAll = async (claim: Partial<DisruptionClaim> | null): Promise<void> => {
     for (const instance of await listClaimed(job))
       await update(job.own, instance, (seen) => (isClaimedBy(job, seen) ? { status: { claim } } : undefined));

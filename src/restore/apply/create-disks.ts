@@ -17,9 +17,9 @@ import {
   type StagedDisk,
   type InstanceOrVolume,
 } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, patch, update, type Job } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, update, type RestoreJob } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
-import type { Source } from '../sources/source.ts';
+import type { RestoreSource } from '../sources/source.ts';
 import { deliverDisk, trackProgress } from './deliver-disk.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
 
@@ -27,7 +27,11 @@ import { releaseImage, stageDisk } from './stage-disk.ts';
 const namesakeMs = 30_000;
 
 /** Creates a new instance or volume, and waits until its member has the disk. */
-export async function createDisk(job: Job, source: Source, planned: PlannedDisk): Promise<void> {
+export async function createDisk(
+  job: RestoreJob,
+  source: RestoreSource,
+  planned: PlannedDisk,
+): Promise<void> {
   const { object, item, member, staged } = planned;
   if (staged !== undefined) return createFromImages(job, source, planned, staged);
   if ((await source.handOver?.(planned)) === true) return;
@@ -59,8 +63,8 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
  * happens, the snapshots are deleted as abandoned.
  */
 async function createFromImages(
-  job: Job,
-  source: Source,
+  job: RestoreJob,
+  source: RestoreSource,
   planned: PlannedDisk,
   staged: StagedDisk,
 ): Promise<void> {
@@ -104,7 +108,7 @@ export function awaitFreeName(own: Client, { metadata }: Snapshot): Promise<bool
  * member.
  */
 export async function createFromImage(
-  job: Job,
+  job: RestoreJob,
   { object, member }: PlannedDisk,
   image: string,
 ): Promise<InstanceOrVolume> {
@@ -120,7 +124,7 @@ export async function createFromImage(
  * Creates the instance with a reference to a nonexistent profile, so that it is not placed and gets no empty disk.
  * `place` removes that reference.
  */
-export function createUnplacedInstance(job: Job, object: Instance): Promise<Instance> {
+export function createUnplacedInstance(job: RestoreJob, object: Instance): Promise<Instance> {
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
   // The API requires `spec.from` on a container that has no image.
   const isBare = object.spec.image === undefined && instanceType(object.spec) === 'container';
@@ -130,7 +134,7 @@ export function createUnplacedInstance(job: Job, object: Instance): Promise<Inst
 
 /** Sets the status of an instance that has had a disk before, and releases the instance to the scheduler. */
 export async function placeRestoredInstance(
-  { own, user }: Job,
+  { own, user }: RestoreJob,
   planned: PlannedDisk,
   instance: Instance,
   more: object,

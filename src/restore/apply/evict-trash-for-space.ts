@@ -2,10 +2,10 @@ import { trashItems } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { isTrashItemEvictable } from '../../api/storage/trash-drops.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import { type Job, patchIfUnchanged } from '../restore-job.ts';
+import { type RestoreJob, patchIfUnchanged } from '../restore-job.ts';
 
 /** Erases the items whose space the restore needs. Their member records the Event. */
-export async function evictTrashForSpace(job: Job, items: readonly TrashItem[]): Promise<void> {
+export async function evictTrashForSpace(job: RestoreJob, items: readonly TrashItem[]): Promise<void> {
   const { clusterApi, signal } = job.own;
   for (const { metadata } of items) {
     await job.report('dropping items from the trash');

@@ -30,9 +30,9 @@ import {
   patch,
   remove,
   reread,
-  type Job,
+  type RestoreJob,
 } from '../restore-job.ts';
-import type { Source } from '../sources/source.ts';
+import type { RestoreSource } from '../sources/source.ts';
 import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
 
@@ -42,7 +42,11 @@ const formerSpecAnnotation = 'muster.dev/former-spec';
 type Entry = BackupRestoreStatusRestored;
 
 /** Stages all content first, so that the instances stop only once the backup is known to be readable. */
-export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan): Promise<void> {
+export async function overwriteDisks(
+  job: RestoreJob,
+  source: RestoreSource,
+  plan: RestorePlan,
+): Promise<void> {
   const disks = [...plan.volumes, ...plan.instances];
   const staged: { readonly subject: InstanceOrVolume; readonly image: Image }[] = [];
   for (const { existing, item, member } of disks)
@@ -84,7 +88,7 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
 
 /** Takes the Snapshot from which `revertDisk` undoes the restore. Nothing may be running with the disk. */
 export async function takeRollbackSnapshot(
-  job: Job,
+  job: RestoreJob,
   subject: InstanceOrVolume,
   source: string,
 ): Promise<Snapshot> {
@@ -97,7 +101,10 @@ export async function takeRollbackSnapshot(
   });
 }
 
-export async function readAffectedInstances(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
+export async function readAffectedInstances(
+  job: RestoreJob,
+  plan: RestorePlan,
+): Promise<readonly Instance[]> {
   return listInstancesToStop(
     [...(await listExistingObjects(job, instances)), ...(await listExistingObjects(job, profiles))],
     plan,
@@ -109,7 +116,7 @@ export async function readAffectedInstances(job: Job, plan: RestorePlan): Promis
  * taken.
  */
 export async function requireUnchanged(
-  job: Job,
+  job: RestoreJob,
   plan: RestorePlan,
   stopped: readonly Instance[],
 ): Promise<void> {
@@ -122,18 +129,18 @@ export async function requireUnchanged(
 }
 
 /** Returns the spec change that stops the instance. None is needed if the restore's claim already keeps it stopped. */
-function stopUnlessClaimed(job: Job, instance: Instance): { readonly running?: false } {
+function stopUnlessClaimed(job: RestoreJob, instance: Instance): { readonly running?: false } {
   return isClaimedBy(job, instance) ? {} : { running: false };
 }
 
-export function nameRollbackSnapshot({ restore }: Job, of: SnapshotOf): string {
+export function nameRollbackSnapshot({ restore }: RestoreJob, of: SnapshotOf): string {
   const { metadata, status } = restore;
   return nameSnapshotOf(of, `before-restore-${metadata.uid?.slice(0, 5) ?? ''}${status?.attempts ?? 1}`);
 }
 
 /** Gives an overwritten instance the backup's spec, labels and annotations. It stays stopped. */
 export async function replaceSpec(
-  job: Job,
+  job: RestoreJob,
   { object, existing }: PlannedDisk<Instance>,
   isDryRun: boolean,
 ): Promise<void> {
@@ -145,7 +152,7 @@ export async function replaceSpec(
 }
 
 /** Returns an overwritten disk to its former state, whichever step was reached. The caller deletes the Snapshot. */
-export async function revertDisk(job: Job, { kind, name, former }: Entry): Promise<void> {
+export async function revertDisk(job: RestoreJob, { kind, name, former }: Entry): Promise<void> {
   const { own } = job;
   const subject = await read(own, findResource<InstanceOrVolume>({ kind }), name);
   if (former === undefined || subject === undefined) return;
@@ -174,7 +181,7 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
 }
 
 export async function takeSnapshot(
-  job: Job,
+  job: RestoreJob,
   name: string,
   annotations: Record<string, string>,
   spec: Snapshot['spec'],
@@ -191,7 +198,7 @@ export async function takeSnapshot(
 }
 
 export async function restoreSnapshot(
-  job: Job,
+  job: RestoreJob,
   client: Client,
   subject: InstanceOrVolume,
   snapshot: string,

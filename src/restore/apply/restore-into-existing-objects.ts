@@ -19,7 +19,7 @@ import { listAll, read, waitFor } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { isOnlineOrEvacuated, planBackupOfferToMember } from '../plan/plan-refill.ts';
 import type { InstanceOrVolume } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, patch, patchIfUnchanged, type Job } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, patchIfUnchanged, type RestoreJob } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
 import {
   awaitUpload,
@@ -37,7 +37,7 @@ const atOnce = 2;
 const maxMessageLength = 400;
 
 /** Restores `spec.items`, resuming from `status.items`. An item that fails does not stop the others. */
-export async function restoreIntoExistingObjects(job: Job): Promise<string> {
+export async function restoreIntoExistingObjects(job: RestoreJob): Promise<string> {
   const { items = [] } = job.restore.spec;
   const entries = [...(job.restore.status?.items ?? [])];
   const serially = oneAtATime();
@@ -85,7 +85,7 @@ export async function restoreIntoExistingObjects(job: Job): Promise<string> {
   return 'no item lacks its data';
 }
 
-export function describeItems({ restore }: Job, entries: readonly Entry[]): BackupRestoreStatus {
+export function describeItems({ restore }: RestoreJob, entries: readonly Entry[]): BackupRestoreStatus {
   return {
     items: [...entries],
     progress: `${entries.filter(isRestoreItemFinished).length}/${restore.spec.items?.length ?? 0}`,
@@ -102,7 +102,7 @@ export function finishItem(before: Entry | undefined, state: Entry['state'], mes
  * reassigned the object meanwhile.
  */
 function begin(
-  { own, restore }: Job,
+  { own, restore }: RestoreJob,
   item: BackupRestoreItem,
   first: Entry | undefined,
   record: (state: Entry['state'], message?: string) => Promise<void>,
@@ -142,7 +142,7 @@ function isImage(object: Image | InstanceOrVolume): object is Image {
 }
 
 async function refill(
-  job: Job,
+  job: RestoreJob,
   index: number,
   subject: Image | InstanceOrVolume,
   track: DiskProgressCallback,
@@ -173,7 +173,7 @@ async function refill(
 
 /** The Image is in the cluster's own namespace, where no tenant's quota counts it. Its label keeps it out of backups. */
 async function receiveUpload(
-  job: Job,
+  job: RestoreJob,
   index: number,
   member: string,
   track: DiskProgressCallback,
@@ -205,11 +205,11 @@ async function receiveUpload(
   return awaitUpload(own, image, itemName, track);
 }
 
-function nameUpload({ restore }: Job, index: number): Required<ObjectName> {
+function nameUpload({ restore }: RestoreJob, index: number): Required<ObjectName> {
   return { namespace: systemNamespace, name: `restore-${restore.metadata.uid ?? ''}-${index}` };
 }
 
-export function removeUpload(job: Job, index: number): Promise<void> {
+export function removeUpload(job: RestoreJob, index: number): Promise<void> {
   const { clusterApi, lasting } = job.own;
   return retryDuringElection(() => clusterApi.delete(images, nameUpload(job, index), {}, lasting));
 }

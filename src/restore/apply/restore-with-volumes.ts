@@ -15,7 +15,7 @@ import { isReady, read, dryRunCreate, waitUntil } from '../client.ts';
 import { findObject } from '../kinds.ts';
 import { listVolumeNames } from '../plan/adapt-spec.ts';
 import { type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
-import { type Job, ignoreCancellation, listExistingObjects, remove, reread } from '../restore-job.ts';
+import { type RestoreJob, ignoreCancellation, listExistingObjects, remove, reread } from '../restore-job.ts';
 import { claimInstance, keepStopped, releaseClaims, requireKeptStopped } from './claim-instances.ts';
 import { takeRollbackSnapshot, nameRollbackSnapshot, restoreSnapshot } from './overwrite-disks.ts';
 
@@ -33,7 +33,7 @@ export interface SnapshotPlan {
 const rootOnlyAdvice = 'to restore only the root disk, pass --without-volumes';
 
 /** Claims the instance, and checks everything that could stop the restore halfway. Nothing is stopped or changed yet. */
-export async function planSnapshotRestore(job: Job, snapshot: string): Promise<SnapshotPlan> {
+export async function planSnapshotRestore(job: RestoreJob, snapshot: string): Promise<SnapshotPlan> {
   const { own, restore, user } = job;
   const name = restore.spec.of?.name ?? '';
   const found = await read(own, instances, name);
@@ -69,7 +69,7 @@ export async function planSnapshotRestore(job: Job, snapshot: string): Promise<S
 }
 
 /** Restores every disk while the instance is kept stopped. If this fails, `undoRestore` reverts them all. */
-export async function restoreWithVolumes(job: Job, plan: SnapshotPlan): Promise<string> {
+export async function restoreWithVolumes(job: RestoreJob, plan: SnapshotPlan): Promise<string> {
   const { instance, parts } = plan;
   const { name = '', withSettings } = job.restore.spec.snapshot ?? {};
   const restored = parts.map(({ subject }) => {
@@ -101,7 +101,7 @@ export async function restoreWithVolumes(job: Job, plan: SnapshotPlan): Promise<
   return `restored ${parts.length} disks`;
 }
 
-async function requireSnapshot({ own }: Job, { subject, snapshot }: Part): Promise<Snapshot> {
+async function requireSnapshot({ own }: RestoreJob, { subject, snapshot }: Part): Promise<Snapshot> {
   const found = await read(own, snapshots, snapshot);
   if (
     found === undefined ||
@@ -115,7 +115,7 @@ async function requireSnapshot({ own }: Job, { subject, snapshot }: Part): Promi
   return waitUntil(own, snapshots, found, isReady);
 }
 
-async function requireNoOtherUser(job: Job, { instance, parts }: SnapshotPlan): Promise<void> {
+async function requireNoOtherUser(job: RestoreJob, { instance, parts }: SnapshotPlan): Promise<void> {
   const known = await listExistingObjects(job, profiles);
   const volumes = new Set(parts.flatMap(({ subject }) => (isInstance(subject) ? [] : subject.metadata.name)));
   for (const other of await listExistingObjects(job, instances)) {

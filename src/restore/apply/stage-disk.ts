@@ -10,16 +10,16 @@ import { resourcePath, type ObjectName } from '../../api/resource.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { systemClock, nowUpperBound } from '../../base/clock.ts';
 import { withQuery } from '../../runtime/request.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import { isReady, temporaryObjectTtlMs, waitFor, type Client } from '../client.ts';
-import { createWithRestoreMarker, patch, remove, type Job } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, remove, type RestoreJob } from '../restore-job.ts';
 
 /** Sends the content of an Image that is awaiting its upload, or has a client send it. */
 export type UploadImageContent = (image: Image) => Promise<void>;
 
 /** Stores a disk as a temporary Image, whose member verifies the digest, the quota and its free space. */
 export function stageDisk(
-  job: Job,
+  job: RestoreJob,
   { digest, type }: Pick<Image['spec'], 'digest' | 'type'>,
   /** The member that receives the content. It may be omitted only if the digest is given, and the cluster then chooses one. */
   member: string | undefined,
@@ -33,7 +33,7 @@ export function stageDisk(
   return supplyImage(job, { apiVersion, kind, metadata, spec }, fill);
 }
 
-export async function supplyImage(job: Job, wanted: Image, fill: UploadImageContent): Promise<Image> {
+export async function supplyImage(job: RestoreJob, wanted: Image, fill: UploadImageContent): Promise<Image> {
   const image = await createWithRestoreMarker(job, images, wanted);
   await waitFor(job.own, images, image, (seen) => {
     const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
@@ -49,7 +49,7 @@ export async function supplyImage(job: Job, wanted: Image, fill: UploadImageCont
  * An Image that is still needed expires instead of being deleted: it stays usable, and is deleted after its last user. A
  * failure is ignored, because the Image expires anyway.
  */
-export async function releaseImage({ own }: Job, image: Image, isNeeded = false): Promise<void> {
+export async function releaseImage({ own }: RestoreJob, image: Image, isNeeded = false): Promise<void> {
   const spec = { expiresAt: image.metadata.creationTimestamp };
   await (isNeeded ? patch(own, images, image, { spec }) : remove(own, images, image)).catch(() => undefined);
 }
@@ -64,7 +64,7 @@ export async function uploadDisk(
   const query = metadataBytes === 0 ? {} : { metadataBytes: String(metadataBytes) };
   const path = withQuery(`${resourcePath(images, metadata)}/content`, query);
   const body = Readable.from(content, { objectMode: false });
-  const sending = sendContent(endpoint, { method: 'PUT', path, body }, signal);
+  const sending = sendStreamingRequest(endpoint, { method: 'PUT', path, body }, signal);
   // Report the error of the source, because a damaged source would otherwise look like a lost connection.
   (await sending.catch((error: unknown) => Promise.reject(body.errored ?? (error as Error)))).resume();
 }

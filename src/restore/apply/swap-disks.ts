@@ -20,7 +20,7 @@ import {
   type InstanceOrVolume,
   isInstance,
 } from '../plan/restore-plan.ts';
-import { type Job, listExistingObjects, patch, remove, update } from '../restore-job.ts';
+import { type RestoreJob, listExistingObjects, patch, remove, update } from '../restore-job.ts';
 import { consumeItem, trashNamespaceClient } from '../sources/trash-items.ts';
 import { keepStopped } from './claim-instances.ts';
 import { readAffectedInstances, requireUnchanged } from './overwrite-disks.ts';
@@ -41,7 +41,7 @@ export function isSwapped({ existing, trashItem }: PlannedDisk): boolean {
 }
 
 /** Stops what uses the disks. Returns the entries that commit the swaps, or undefined if the plan has none. */
-export async function prepareSwaps(job: Job, plan: RestorePlan): Promise<Entry[] | undefined> {
+export async function prepareSwaps(job: RestoreJob, plan: RestorePlan): Promise<Entry[] | undefined> {
   // An instance goes first, because a volume follows one that was just healed.
   const disks = [...plan.instances, ...plan.volumes];
   if (!disks.some(isSwapped)) return undefined;
@@ -57,7 +57,7 @@ export async function prepareSwaps(job: Job, plan: RestorePlan): Promise<Entry[]
 }
 
 /** Has the members swap the disks, and then gives each object the snapshots of its item. Can be repeated. */
-export async function finishSwaps(job: Job, entries: readonly Entry[]): Promise<void> {
+export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): Promise<void> {
   const swaps: Swap[] = [];
   for (const { kind, name, swap } of entries) {
     const subject = swap && (await read(job.own, findResource<InstanceOrVolume>({ kind }), name));
@@ -77,11 +77,11 @@ export async function finishSwaps(job: Job, entries: readonly Entry[]): Promise<
     );
 }
 
-function nameSwap({ restore }: Job): string {
+function nameSwap({ restore }: RestoreJob): string {
   return swapGroupPrefix + (restore.metadata.uid ?? '');
 }
 
-function buildRequest(job: Job, subject: InstanceOrVolume, item: TrashItem): object {
+function buildRequest(job: RestoreJob, subject: InstanceOrVolume, item: TrashItem): object {
   const { member, pool, sizeBytes, inUseSince = null } = item.spec;
   const { status = {} } = subject;
   const isMoved = member !== undefined && member !== status.member;
@@ -119,7 +119,7 @@ function buildRequest(job: Job, subject: InstanceOrVolume, item: TrashItem): obj
 }
 
 /** Returns false if the object has not got the item's disk. */
-async function finishSwap(job: Job, { subject, item }: Swap): Promise<boolean> {
+async function finishSwap(job: RestoreJob, { subject, item }: Swap): Promise<boolean> {
   if (subject.status?.swap?.id !== nameSwap(job)) return true;
   const seen = await awaitMember(job, subject);
   if (seen === undefined) return false;
@@ -134,7 +134,7 @@ async function finishSwap(job: Job, { subject, item }: Swap): Promise<boolean> {
 
 /** Waits even for a member that is offline, because it carries out the swap when it is back. Undefined if the object is gone. */
 function awaitMember(
-  { own, whileIdle }: Job,
+  { own, whileIdle }: RestoreJob,
   subject: InstanceOrVolume,
 ): Promise<InstanceOrVolume | undefined> {
   const check = async (seen: InstanceOrVolume | undefined) => {
@@ -148,7 +148,7 @@ function awaitMember(
 }
 
 /** Snapshots stay with the object, unless they are on the member that it has left. */
-async function exchangeSnapshots(job: Job, subject: InstanceOrVolume, item: TrashItem): Promise<void> {
+async function exchangeSnapshots(job: RestoreJob, subject: InstanceOrVolume, item: TrashItem): Promise<void> {
   const own = (await listExistingObjects(job, snapshots)).filter(
     (one) => findSource(one)?.uid === subject.metadata.uid,
   );
@@ -167,7 +167,7 @@ async function exchangeSnapshots(job: Job, subject: InstanceOrVolume, item: Tras
 }
 
 async function awaitFormerItem(
-  job: Job,
+  job: RestoreJob,
   { kind, metadata, status }: InstanceOrVolume,
 ): Promise<TrashItem | undefined> {
   const { from, id } = status?.swap ?? {};

@@ -22,7 +22,7 @@ import {
   type PlannedDisk,
   type InstanceOrVolume,
 } from '../plan/restore-plan.ts';
-import { listExistingObjects, patchIfUnchanged, type Job, patch } from '../restore-job.ts';
+import { listExistingObjects, patchIfUnchanged, type RestoreJob, patch } from '../restore-job.ts';
 import {
   awaitFreeName,
   createFromImage,
@@ -38,7 +38,7 @@ const snapshotCount = 'count/snapshots.muster.dev';
 
 /** Checks that the requester may create the snapshots, because the controller recreates them with its own permissions. */
 export async function checkSnapshotPermissions(
-  job: Job,
+  job: RestoreJob,
   { spec }: TrashItem,
   { object }: PlannedDisk,
   { present }: ClusterFacts,
@@ -64,7 +64,7 @@ export async function checkSnapshotPermissions(
  * Creates the object, which waits for its disk, and asks the member to rename the item's disk for it. The item refers
  * to the disk until the restore is committed, so an undo loses nothing.
  */
-export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDisk): Promise<void> {
+export async function handOverDisk(job: RestoreJob, item: TrashItem, planned: PlannedDisk): Promise<void> {
   const { object } = planned;
   const subject = isInstance(object)
     ? await createUnplacedInstance(job, object)
@@ -90,7 +90,10 @@ export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDi
 }
 
 /** Whether an earlier restore has renamed the disk for an object that still exists. */
-export async function isItemAlreadyRestored({ own }: Job, { spec, status }: TrashItem): Promise<boolean> {
+export async function isItemAlreadyRestored(
+  { own }: RestoreJob,
+  { spec, status }: TrashItem,
+): Promise<boolean> {
   if (status?.disk === undefined) return false;
   const all = await listAll<InstanceOrVolume>(own, spec.of.kind === 'Instance' ? instances : storageVolumes);
   return all.some((one) => nameDiskOf(one) === status.disk);
@@ -98,7 +101,7 @@ export async function isItemAlreadyRestored({ own }: Job, { spec, status }: Tras
 
 /** Creates a volume from an Image that never arrives. While its member waits for that Image, it finds the renamed disk. */
 async function createWaitingVolume(
-  job: Job,
+  job: RestoreJob,
   item: TrashItem,
   planned: PlannedDisk,
 ): Promise<InstanceOrVolume> {
@@ -114,7 +117,7 @@ async function createWaitingVolume(
 
 /** Places an instance, and waits until the member has found the disk and its snapshots. */
 async function awaitDisk(
-  job: Job,
+  job: RestoreJob,
   { spec: { member, inUseSince: diskSince } }: TrashItem,
   planned: PlannedDisk,
   subject: InstanceOrVolume,
@@ -133,7 +136,7 @@ async function awaitDisk(
   await awaitSnapshots(job, subject);
 }
 
-export async function awaitSnapshots(job: Job, subject: InstanceOrVolume): Promise<void> {
+export async function awaitSnapshots(job: RestoreJob, subject: InstanceOrVolume): Promise<void> {
   const { own } = job;
   const isPending = (one: Snapshot): boolean =>
     findSource(one)?.uid === subject.metadata.uid &&
@@ -142,7 +145,11 @@ export async function awaitSnapshots(job: Job, subject: InstanceOrVolume): Promi
   await poll(own, snapshotsMs, async () => !(await listExistingObjects(job, snapshots)).some(isPending));
 }
 
-export async function recreateSnapshot({ own }: Job, subject: InstanceOrVolume, kept: Kept): Promise<void> {
+export async function recreateSnapshot(
+  { own }: RestoreJob,
+  subject: InstanceOrVolume,
+  kept: Kept,
+): Promise<void> {
   const { apiVersion, kind, metadata } = subject;
   const plain = buildSnapshot(subject, kept);
   const namesake = await read(own, snapshots, plain.metadata.name);

@@ -12,12 +12,12 @@ import {
   ignoreCancellation,
   listCreatedOrClaimedObjects,
   remove,
-  type Job,
+  type RestoreJob,
 } from '../restore-job.ts';
 
 /** Takes the snapshot from which a disk in use is read. */
 export async function takeTemporarySnapshot(
-  job: Job,
+  job: RestoreJob,
   of: SnapshotOf,
   withVolumes = false,
 ): Promise<Snapshot> {
@@ -45,7 +45,7 @@ export async function takeTemporarySnapshot(
 }
 
 /** Ignores a failure, because the snapshots expire. */
-export async function removeTemporarySnapshots(job: Job): Promise<void> {
+export async function removeTemporarySnapshots(job: RestoreJob): Promise<void> {
   for (const one of await listCreatedOrClaimedObjects(ignoreCancellation(job), snapshots).catch(() => []))
     await remove(job.own, snapshots, one).catch(() => undefined);
 }

@@ -15,14 +15,14 @@ import { awaitUpload, noUploadMessage, trackProgress, uploadTimeoutMs } from '..
 import { uploadDisk } from '../apply/stage-disk.ts';
 import { poll, read } from '../client.ts';
 import { planRestore } from '../plan/plan-restore.ts';
-import type { Job } from '../restore-job.ts';
+import type { RestoreJob } from '../restore-job.ts';
 import { nameContentsSecret, readContents, unpackContents } from './read-contents.ts';
 import type { PlanningSource } from './source.ts';
 
 /** A backup that this member reads from the destination of a schedule. */
 export async function openBackupSource(
   deps: DestinationDeps,
-  job: Job,
+  job: RestoreJob,
   of: BackupRestoreOf,
   name: string,
 ): Promise<PlanningSource> {
@@ -53,7 +53,7 @@ export async function openBackupSource(
 }
 
 /** A backup that a client reads, and uploads on request. */
-export async function openUploadSource(job: Job): Promise<PlanningSource> {
+export async function openUploadSource(job: RestoreJob): Promise<PlanningSource> {
   const { own, report } = job;
   const { namespace, name } = nameContentsSecret(job.restore);
   const readPacked = async () => (await read({ ...own, namespace }, secrets, name))?.data?.['contents'];

@@ -25,7 +25,7 @@ import { readEntries } from '../../base/tar/read-entries.ts';
 import { releaseImage, stageDisk, uploadDisk, type UploadImageContent } from '../apply/stage-disk.ts';
 import { planImport, requireFreeName, type ImportRequest, type ImportPlan } from '../plan/plan-import.ts';
 import { isInstance, type RestorePlan } from '../plan/restore-plan.ts';
-import type { Job } from '../restore-job.ts';
+import type { RestoreJob } from '../restore-job.ts';
 import { isoMetadata, wrapIso } from './iso-disk.ts';
 
 export interface Upload {
@@ -48,7 +48,11 @@ const maxMetadataBytes = 16 * 1024 ** 2;
 const remedy = 'copy the file again, or create a new export';
 
 /** Stages the disks of an upload, which can be read only once, and returns the plan that creates its objects. */
-export async function receiveExport(job: Job, order: ImportRequest, upload: Upload): Promise<RestorePlan> {
+export async function receiveExport(
+  job: RestoreJob,
+  order: ImportRequest,
+  upload: Upload,
+): Promise<RestorePlan> {
   const receive = upload.isoBytes === undefined ? receiveArchive : receiveIso;
   const { plan, staged } = await receive(job, order, upload);
   const imageOf = (entry: string): Image => staged.get(entry) as Image; // verifyDisks has found each entry
@@ -79,7 +83,7 @@ export async function receiveExport(job: Job, order: ImportRequest, upload: Uplo
  * Streams each disk of an export into an Image. An export has its index last. A sender that puts the index first learns
  * of a rejection before it uploads the disks.
  */
-async function receiveArchive(job: Job, order: ImportRequest, upload: Upload): Promise<Received> {
+async function receiveArchive(job: RestoreJob, order: ImportRequest, upload: Upload): Promise<Received> {
   // Check the name now. Every other check needs the index, which may come after the disks.
   if (order.kind === 'Instance' && order.name !== undefined) await requireFreeName(job.user, order.name);
   const staged = new Map<string, Image>();
@@ -118,7 +122,7 @@ async function receiveArchive(job: Job, order: ImportRequest, upload: Upload): P
   return { plan, staged };
 }
 
-async function receiveIso(job: Job, order: ImportRequest, upload: Upload): Promise<Received> {
+async function receiveIso(job: RestoreJob, order: ImportRequest, upload: Upload): Promise<Received> {
   const { content, member, isoBytes = 0 } = upload;
   const { name = '', pool = '', target = member } = order;
   const volume = { name, spec: { pool, contentType: 'iso' } } as const;

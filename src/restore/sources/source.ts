@@ -4,7 +4,7 @@ import type { ClusterFacts, PlannedDisk, RestorePlan, InstanceOrVolume } from '.
 import type { Item } from './read-contents.ts';
 
 /** Where the disks of a restore come from: a backup, a client's upload, an export or the trash. */
-export interface Source {
+export interface RestoreSource {
   /** Sends the item's content to the Image. */
   readonly fill: (image: Image, item: Item) => Promise<void>;
   /** Creates a new instance or volume on the source's own disk. Returns false if the disk has to be copied instead. */
@@ -17,6 +17,6 @@ export interface Source {
 }
 
 /** A source that also has the objects, and can be planned again when the cluster has changed. */
-export interface PlanningSource extends Source {
+export interface PlanningSource extends RestoreSource {
   readonly plan: (cluster: ClusterFacts) => Promise<RestorePlan> | RestorePlan;
 }

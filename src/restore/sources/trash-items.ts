@@ -11,15 +11,15 @@ import { type Client, listAll, read } from '../client.ts';
 import { findObject } from '../kinds.ts';
 import { listVolumeNames } from '../plan/adapt-spec.ts';
 import { type ClusterFacts, isInstance } from '../plan/restore-plan.ts';
-import { type Job, patch, patchIfUnchanged, remove, reread } from '../restore-job.ts';
+import { type RestoreJob, patch, patchIfUnchanged, remove, reread } from '../restore-job.ts';
 
 /** Returns the controller's client for the namespace of the restore's items. */
-export function trashNamespaceClient({ own, restore }: Job): Client {
+export function trashNamespaceClient({ own, restore }: RestoreJob): Client {
   return { ...own, namespace: restore.spec.trashItem?.namespace ?? own.namespace };
 }
 
 /** Reads an item as the requester, who must have permission for that. */
-export async function readItem(job: Job, name: string): Promise<TrashItem> {
+export async function readItem(job: RestoreJob, name: string): Promise<TrashItem> {
   const item = await read({ ...job.user, namespace: trashNamespaceClient(job).namespace }, trashItems, name);
   if (item === undefined || item.metadata.deletionTimestamp !== undefined)
     throw new Error(`${name} is no longer in the trash`);
@@ -28,7 +28,7 @@ export async function readItem(job: Job, name: string): Promise<TrashItem> {
 
 /** Returns the items of the volumes that come back with an instance, and notes on those that do not. */
 export async function chooseAttachedVolumeItems(
-  job: Job,
+  job: RestoreJob,
   root: TrashItem,
   cluster: ClusterFacts,
 ): Promise<{ readonly items: readonly TrashItem[]; readonly notes: readonly string[] }> {
@@ -69,7 +69,7 @@ function requireSameHistory(root: TrashItem, { metadata, status }: StorageVolume
 }
 
 /** Keeps the item from expiring, from being dropped, and from another restore, until this one has finished. */
-export async function reserveItem(job: Job, item: TrashItem): Promise<void> {
+export async function reserveItem(job: RestoreJob, item: TrashItem): Promise<void> {
   const { name } = job.restore.metadata;
   await retryOnConflict(async () => {
     const seen = await reread(trashNamespaceClient(job), trashItems, item);
@@ -85,7 +85,7 @@ export async function reserveItem(job: Job, item: TrashItem): Promise<void> {
 }
 
 /** Deletes an item whose disk now belongs to an object. */
-export async function consumeItem(job: Job, item: TrashItem): Promise<void> {
+export async function consumeItem(job: RestoreJob, item: TrashItem): Promise<void> {
   await remove(trashNamespaceClient(job), trashItems, item);
   await patch(trashNamespaceClient(job), trashItems, item, { status: { reservedBy: null } }).catch(
     ignoreReasons('NotFound'),

@@ -10,7 +10,7 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { metadataBytesHeader } from '../../api/storage/snapshot-content.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
-import { sendContent } from '../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import { placementTimeoutMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
 import { checkSnapshotPermissions, handOverDisk, isItemAlreadyRestored } from '../apply/take-from-trash.ts';
@@ -19,7 +19,7 @@ import { findObject, findResource } from '../kinds.ts';
 import { planFromTrash } from '../plan/plan-from-trash.ts';
 import { isOnlineOrEvacuated } from '../plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type PlannedDisk } from '../plan/restore-plan.ts';
-import { type Job, listExistingObjects, patch } from '../restore-job.ts';
+import { type RestoreJob, listExistingObjects, patch } from '../restore-job.ts';
 import type { Item } from './read-contents.ts';
 import type { PlanningSource } from './source.ts';
 import { chooseAttachedVolumeItems, readItem, reserveItem } from './trash-items.ts';
@@ -27,7 +27,10 @@ import { chooseAttachedVolumeItems, readItem, reserveItem } from './trash-items.
 const reportEveryBytes = 256 * 1024 ** 2;
 
 /** TrashItems as the source of a restore. An object gets an item's own disk if it can, and otherwise a copy. */
-export async function openTrashSource(job: Job, { name }: BackupRestoreTrashItem): Promise<PlanningSource> {
+export async function openTrashSource(
+  job: RestoreJob,
+  { name }: BackupRestoreTrashItem,
+): Promise<PlanningSource> {
   const root = await readItem(job, name);
   await awaitFirstDisk(job, root);
   /** Both are keyed by the uid of the object that had the disk. */
@@ -35,7 +38,7 @@ export async function openTrashSource(job: Job, { name }: BackupRestoreTrashItem
   const measured = new Map<string, Awaited<ReturnType<typeof measure>>>();
   const open = (uid: string): Promise<IncomingMessage> => {
     const path = `${resourcePath(trashItems, (items.get(uid) ?? root).metadata)}/content`;
-    return sendContent(job.own.endpoint, { method: 'GET', path }, job.own.signal);
+    return sendStreamingRequest(job.own.endpoint, { method: 'GET', path }, job.own.signal);
   };
   return {
     async plan(cluster) {
@@ -64,7 +67,10 @@ export async function openTrashSource(job: Job, { name }: BackupRestoreTrashItem
 }
 
 /** Git or a set may have recreated the instance just now. If it gets no disk, the plan says so. */
-async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }: TrashItem): Promise<void> {
+async function awaitFirstDisk(
+  { own, restore: { spec } }: RestoreJob,
+  { spec: { of } }: TrashItem,
+): Promise<void> {
   const existing =
     of.kind === 'Instance' && spec.overwrite === true
       ? await read(own, instances, spec.to?.name ?? of.name)
@@ -75,7 +81,12 @@ async function awaitFirstDisk({ own, restore: { spec } }: Job, { spec: { of } }:
     await waitUntil(own, instances, existing, isSettled, placementTimeoutMs).catch(() => undefined);
 }
 
-async function check(job: Job, item: TrashItem, planned: PlannedDisk, cluster: ClusterFacts): Promise<void> {
+async function check(
+  job: RestoreJob,
+  item: TrashItem,
+  planned: PlannedDisk,
+  cluster: ClusterFacts,
+): Promise<void> {
   const { existing, trashItem } = planned;
   if (await isItemAlreadyRestored(job, item))
     throw new Error(`another restore has taken ${item.metadata.name}`);
@@ -97,7 +108,7 @@ function checkMembers({ spec }: TrashItem, target: string | undefined, cluster: 
 }
 
 async function measure(
-  job: Job,
+  job: RestoreJob,
   response: IncomingMessage,
 ): Promise<Pick<Item, 'digest' | 'metadataBytes' | 'sizeBytes'>> {
   const hash = createHash('sha256');

@@ -15,7 +15,7 @@ import { describeHub, type LabMember, type LabSpec } from '../../../scripts/lab/
 import { removeCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
 import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
 import { leaseDirectoryOf } from '../../../src/hostagent/lease/lease-directory.ts';
-import { noteShutdown } from '../../../src/hostagent/shutdown/host-boot.ts';
+import { recordShutdown } from '../../../src/hostagent/shutdown/host-boot.ts';
 import { eventually } from '../../support/eventually.ts';
 import { poolsOf } from './pool-disks.ts';
 
@@ -36,7 +36,7 @@ export async function cutPower(spec: LabSpec, host: LabMember): Promise<void> {
     if (at?.startsWith(`${host.dataDirectory}/`) === true && at !== poolsOf(host))
       await tryCommand('umount', ['--lazy', at]);
   // The kernel's boot ID stays, so the agent learns of the boot in the same way as after a soft reboot.
-  await noteShutdown(records);
+  await recordShutdown(records);
   await replaceNetwork(spec, host);
 }
 

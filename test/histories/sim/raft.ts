@@ -2,7 +2,7 @@ import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { DatabaseRole } from '../../../src/consensus/membership/membership.ts';
 import type { CommitTarget } from '../../../src/consensus/store/commit-target.ts';
 import { evaluateTransaction, startPendingBatch } from '../../../src/consensus/store/leading/decide.ts';
-import { History } from '../../../src/consensus/store/state/history.ts';
+import { RevisionHistory } from '../../../src/consensus/store/state/history.ts';
 import { KeySpace } from '../../../src/consensus/store/state/key-space.ts';
 import { StoreState, type CommittedRevision } from '../../../src/consensus/store/state/store-state.ts';
 import type { CommitResult, StoredEntry, Transaction } from '../../../src/consensus/store/store.ts';
@@ -175,6 +175,6 @@ function loadState(entries: readonly StoredEntry[], revision: number): StoreStat
   const state = new StoreState(() => performance.now());
   const keys = new KeySpace();
   for (const entry of entries) keys.set(entry);
-  state.install({ revision, keys, history: new History(revision) });
+  state.install({ revision, keys, history: new RevisionHistory(revision) });
   return state;
 }

@@ -8,7 +8,7 @@ import { StoredPeerDirectory } from '../../../src/consensus/membership/stored-pe
 import { evaluateDisk } from '../../../src/consensus/space/disk-level.ts';
 import {
   createLeadershipView,
-  TargetHolder,
+  CommitTargetHolder,
   type CommitTarget,
 } from '../../../src/consensus/store/commit-target.ts';
 import { readStatistics } from '../../../src/consensus/store/read-statistics.ts';
@@ -30,7 +30,7 @@ export class Replica {
   readonly state: StoreState;
   hasLostAnswers = false;
   readonly #raft: Raft;
-  readonly #targets = new TargetHolder(systemClock);
+  readonly #targets = new CommitTargetHolder(systemClock);
   readonly #pending = new Set<() => void>();
 
   constructor(daemon: Daemon, raft: Raft) {

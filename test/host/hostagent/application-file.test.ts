@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { applicationFile } from '../../../src/api/instance/application.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { findLaunch } from '../../../src/hostagent/instance/lxc/application/prepare-launch.ts';
+import { findLaunchConfig } from '../../../src/hostagent/instance/lxc/application/prepare-launch.ts';
 
 describe("host: the application config file on a container's root disk", () => {
   let rootfs: string;
@@ -14,7 +14,7 @@ describe("host: the application config file on a container's root disk", () => {
   const file = (): string => join(rootfs, applicationFile);
   const find = () => {
     const spec = { name: 'a', uid: '', epoch: 0, hostname: 'a', environment: {}, limits: {}, devices: [] };
-    return findLaunch(commands, { ...spec, rootfs }, AbortSignal.timeout(20_000));
+    return findLaunchConfig(commands, { ...spec, rootfs }, AbortSignal.timeout(20_000));
   };
 
   beforeEach(() => {

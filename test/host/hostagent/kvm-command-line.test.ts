@@ -11,8 +11,8 @@ import type { RuntimeSpec, MachineSpec } from '../../../src/hostagent/instance/d
 import { writeAgentLoader } from '../../../src/hostagent/instance/qemu/launch-machine.ts';
 import { writeConfigDrive } from '../../../src/hostagent/instance/qemu/guest/write-config-drive.ts';
 import { firmwareOf } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
-import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
-import { describeLaunch } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
+import { QmpMonitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
+import { buildQemuLaunch } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { machineDiskFile } from '../../../src/hostagent/storage/content/unpack-disk.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import { machineLimits, vmNic } from '../../support/host/empty-machine.ts';
@@ -53,7 +53,7 @@ async function tryLaunch(machine: MachineSpec, hasVhost: boolean) {
       ...(await writeAgentLoader(commands, home, spec, signal)),
     ];
     const settings = { hasVhost, isBuffered: true, nowMs: clock.now() };
-    const { options, words } = describeLaunch(spec, ['tap0', 'tap1'], 'kvm', settings);
+    const { options, words } = buildQemuLaunch(spec, ['tap0', 'tap1'], 'kvm', settings);
     const start = [
       ...[vmProgram, 'start', `--user=${nobody}`, `--home=${home}`, `--disk=${rootfs}`, ...options],
       ...[...shown.map((path) => `--show=${path}`), '--'],
@@ -66,7 +66,7 @@ async function tryLaunch(machine: MachineSpec, hasVhost: boolean) {
     ];
     const namespaces = ['--mount', '--net', 'sh', '-ec', withOwnDevices, 'start'];
     await commands.run({ program: 'unshare', args: [...namespaces, ...start] }, signal);
-    const monitor = new Monitor({ clock, commands }, home);
+    const monitor = new QmpMonitor({ clock, commands }, home);
     const { status } = await monitor.read('query-status', signal).catch(() => ({ status: 'ended' }));
     return { status, log: await readFile(join(home, 'qemu.log'), 'utf8') };
   } finally {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { jsonResponse } from '../../../src/apiserver/http/answer.ts';
+import { jsonResponse } from '../../../src/apiserver/http/response.ts';
 import { readBody } from '../../../src/apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../../src/apiserver/paths/extra-route.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';

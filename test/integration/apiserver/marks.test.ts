@@ -19,7 +19,7 @@ import { controllersGroup } from '../../../src/api/names.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { parseEntry } from '../../../src/apiserver/audit/audit-entry.ts';
 import type { User } from '../../../src/apiserver/authn/user.ts';
-import { createWithRestoreMarker, type Job } from '../../../src/restore/restore-job.ts';
+import { createWithRestoreMarker, type RestoreJob } from '../../../src/restore/restore-job.ts';
 import { undoRestore } from '../../../src/restore/undo-restore.ts';
 import type { Client } from '../../../src/restore/client.ts';
 import { planImport } from '../../../src/restore/plan/plan-import.ts';
@@ -116,7 +116,7 @@ describe('apiserver: labels and annotations that controllers act on', () => {
       signal,
     )) as BackupRestore;
     const user = connect({ name: 'dev', groups: [], extra: { [restoreUserExtraKey]: ['true'] } });
-    const job: Job = {
+    const job: RestoreJob = {
       restore,
       user,
       own: { ...controller, requestedBy: 'dev' },

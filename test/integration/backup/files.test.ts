@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand, type CommandResult } from '../../../scripts/lab/run-command.ts';
-import { BackupDirectory, nameDiskFile, storeFile } from '../../../src/backup/backup-directory.ts';
+import { BackupDirectory, nameDiskFile, storeArchiveName } from '../../../src/backup/backup-directory.ts';
 import type { BackupItem, BackupHeader } from '../../../src/backup/backup-index.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { extractTree } from '../../../src/backup/files/extract-tree.ts';
@@ -89,7 +89,7 @@ describe('backup: single files', function () {
         ...stored,
       });
     }
-    const store = await backup.write(storeFile, Readable.from([]), signal);
+    const store = await backup.write(storeArchiveName, Readable.from([]), signal);
     await backup.writeIndex({ store, items, missing: [] }, signal);
   });
   after(() => rm(directory, { recursive: true }));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { restoredByAnnotation } from '../../../src/api/cluster/backup.ts';
-import type { Job } from '../../../src/restore/restore-job.ts';
+import type { RestoreJob } from '../../../src/restore/restore-job.ts';
 import { undoRestore } from '../../../src/restore/undo-restore.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
@@ -23,7 +23,7 @@ describe('backup: undoing an overwrite', () => {
     };
     const signal = AbortSignal.timeout(500);
     const own = { clusterApi, namespace: 'default', signal, lasting: signal };
-    const job = { restore: { metadata: { uid: 'uid' } }, own, user: own } as unknown as Job; // all that an undo reads
+    const job = { restore: { metadata: { uid: 'uid' } }, own, user: own } as unknown as RestoreJob; // all that an undo reads
     await assert.rejects(
       undoRestore(job, [
         { kind: 'Instance', name: 'web', former: { snapshot: 'web.before', diskID: 'former' } },

@@ -19,7 +19,7 @@ import { createExecCredentials } from '../../../src/cli/shared/exec-credentials.
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { openApiConnection } from '../../../src/runtime/api-connection.ts';
 import { runRemote } from '../../../src/runtime/run-remote.ts';
-import { sendContent } from '../../../src/runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../src/runtime/send-streaming-request.ts';
 import { startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 import { createClient } from '../../support/clients/run-kubectl.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
@@ -239,7 +239,7 @@ describe('cli: credentials in a kubeconfig', function () {
     issue({ token: 'second', expirationTimestamp: expired });
     (await runRemote(endpoint, '/exec', { stdout: new PassThrough(), stderr: new PassThrough() })).close();
     issue({ token: 'third' });
-    await text(await sendContent(endpoint, { method: 'GET', path: '/log' }, signal));
+    await text(await sendStreamingRequest(endpoint, { method: 'GET', path: '/log' }, signal));
     assert.deepEqual(seen, ['Bearer second', 'Bearer third']);
   });
 

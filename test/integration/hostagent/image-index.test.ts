@@ -10,7 +10,10 @@ import { useProxySettings } from '../../../src/base/net/outbound/find-proxy.ts';
 import { mebibyte } from '../../../src/base/sizes.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
-import { downloadUnlessRejected, type Rejections } from '../../../src/hostagent/image/rejected-sources.ts';
+import {
+  downloadUnlessRejected,
+  type RejectedDownloads,
+} from '../../../src/hostagent/image/rejected-sources.ts';
 import { startTinyproxy } from '../../support/servers/tinyproxy.ts';
 import { startWebServer, type WebServer } from '../../support/servers/web-server.ts';
 
@@ -176,7 +179,7 @@ describe('hostagent/image: the index of a remote', () => {
     it(`downloads an unusable image of a ${kind} again only when it has changed`, async () => {
       publish([describeProduct('a1')]);
       const image = buildImage(kind === 'url' ? { url: `${url}/image` } : { remote: 'ours', alias: 'a1' });
-      const rejections: Rejections = new Map();
+      const rejections: RejectedDownloads = new Map();
       const attempt = async (failure: HostError): Promise<string> => {
         const source = await open(image);
         const download = async (): Promise<never> => {

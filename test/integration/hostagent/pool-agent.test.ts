@@ -21,7 +21,7 @@ import { createBtrfsDriver } from '../../../src/hostagent/storage/btrfs/btrfs-dr
 import { createCephfsDriver } from '../../../src/hostagent/storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.ts';
 import { createSmartCheck } from '../../../src/hostagent/storage/health/smart-check.ts';
-import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
+import { createIdRangeAllocator } from '../../../src/hostagent/storage/id-range-allocator.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { createNfsDriver } from '../../../src/hostagent/storage/nfs/nfs-driver.ts';
 import { createPoolAgent, type PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
@@ -65,7 +65,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       spec: { ...spec, members: [{ name: 'm1', source }] },
     });
     const clock = new FakeClock();
-    const ids = createIdBook(idMap, createRecordStore(at('ids')));
+    const ids = createIdRangeAllocator(idMap, createRecordStore(at('ids')));
     const sessions = { open: () => Promise.reject(new Error('no sessions')) };
     const trees = { commands: broker, clock, files: createPoolFiles(broker), idMap, ids, sessions };
     const reconcile = createPoolAgent({

@@ -6,7 +6,10 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { createIdBook, type IdRangeRecord } from '../../../src/hostagent/storage/id-book.ts';
+import {
+  createIdRangeAllocator,
+  type IdRangeRecord,
+} from '../../../src/hostagent/storage/id-range-allocator.ts';
 
 describe('hostagent/record-store, on a real directory', () => {
   let directory = '';
@@ -44,9 +47,9 @@ describe('hostagent/record-store, on a real directory', () => {
   it('creates volumes although the ID range of another volume cannot be read', async () => {
     const all = { base: 1_000_000, count: 65_536 * 10 };
     const records = createRecordStore<IdRangeRecord>(at('ids'));
-    const given = await createIdBook(all, records).take('a');
+    const given = await createIdRangeAllocator(all, records).take('a');
     writeFileSync(join(at('ids'), 'a.json'), '\0\0');
-    const book = createIdBook(all, records);
+    const book = createIdRangeAllocator(all, records);
     assert.deepEqual(await book.take('a'), given);
     assert.notEqual((await book.take('b')).base, given.base);
     await book.release('a');

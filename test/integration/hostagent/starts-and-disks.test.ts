@@ -6,7 +6,7 @@ import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
-import type { Pass } from '../../../src/hostagent/instance/pass.ts';
+import type { InstanceReconcileState } from '../../../src/hostagent/instance/reconcile-state.ts';
 import { applyPlan, type ApplyPlanDeps } from '../../../src/hostagent/instance/apply-plan.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
@@ -153,7 +153,13 @@ describe('hostagent: an instance start during operations that need an idle disk'
         const resolution = { kind: 'resolved', parts: { devices: [{ type: 'disk', spec: device }] } };
         const plan = { steps: [{ action: 'start', name }] };
         const world = { getProfile: ignore };
-        const pass = { stored: web, hostName: name, resolution, plan, world } as unknown as Pass; // likewise
+        const pass = {
+          stored: web,
+          hostName: name,
+          resolution,
+          plan,
+          world,
+        } as unknown as InstanceReconcileState; // likewise
         await applyPlan(deps, pass, signal);
         return pass.resolution.kind === 'blocked' ? pass.resolution.message : undefined;
       },

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { createSync, type Sync } from '../../../src/manifests/reconcile-manifests.ts';
+import { createManifestSync, type ManifestSync } from '../../../src/manifests/reconcile-manifests.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
@@ -16,7 +16,7 @@ describe('manifests: a sync pass processes only what has changed', function () {
   let server: Awaited<ReturnType<typeof startTestApiServer>>;
   let api: ClusterApiConnection;
   let directory: string;
-  let sync: Sync;
+  let sync: ManifestSync;
   let touched: string[] = [];
 
   const at = (name: string) => ({ name, namespace: 'default' });
@@ -51,7 +51,7 @@ describe('manifests: a sync pass processes only what has changed', function () {
     };
     let revision = 0;
     const deps = { clusterApi, logger: silentLogger, revision: () => (revision += 1) };
-    sync = createSync(deps, { id: 'test', directory, policy: 'enforce' });
+    sync = createManifestSync(deps, { id: 'test', directory, policy: 'enforce' });
     assert.equal((await pass(true)).length, 25);
   });
   after(async () => {

@@ -2,7 +2,7 @@ import { bootSettings, healingSettings } from '../../../src/api/defaults.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { Healer } from '../../../src/controllers/healing/healer.ts';
 import { evaluateHealable } from '../../../src/reconcilers/healing/healable.ts';
-import { move } from '../../../src/reconcilers/instance/move.ts';
+import { moveStep } from '../../../src/reconcilers/instance/move.ts';
 import { findUnschedulableReason } from '../../../src/reconcilers/member/availability.ts';
 import type { MoveDeps } from '../../../src/reconcilers/move/move-deps.ts';
 import { commit } from '../../../src/runtime/commit.ts';
@@ -65,7 +65,7 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     for (const stored of process.cached(instances)) {
       if (stored.status?.move === undefined) continue;
       const draft = { ...stored, status: structuredClone(stored.status) };
-      await move.run(draft, moveDeps, neverAborted);
+      await moveStep.run(draft, moveDeps, neverAborted);
       await commit(process.api, { resource: instances, stored, draft, fieldManager: 'test' }, neverAborted);
     }
   });

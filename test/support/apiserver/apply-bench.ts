@@ -3,7 +3,7 @@ import { applyToObject } from '../../../src/apiserver/managed-fields/apply-to-ob
 import type { FindType } from '../../../src/apiserver/managed-fields/field-types.ts';
 import type { ManagerIdentity } from '../../../src/apiserver/managed-fields/manager.ts';
 import { managedFieldsOf } from '../../../src/apiserver/managed-fields/managed-fields-of.ts';
-import { type Tracking, trackWrite } from '../../../src/apiserver/managed-fields/track-write.ts';
+import { type FieldTrackingMode, trackWrite } from '../../../src/apiserver/managed-fields/track-write.ts';
 import { typeOfObject } from '../../../src/apiserver/managed-fields/typed/field-type.ts';
 import type { JsonObject } from '../../../src/base/json-object.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
@@ -49,7 +49,7 @@ export function createApplyBench(schema: OpenApiSchema): ApplyBench {
     apiVersion: identity.apiVersion,
     subresource: '',
   });
-  const store = (input: JsonObject, tracking: Tracking, time: string): void => {
+  const store = (input: JsonObject, tracking: FieldTrackingMode, time: string): void => {
     const { object: pruned } = kindSchema.prune(input);
     const metadata: JsonObject = { ...(pruned['metadata'] as JsonObject) };
     delete metadata['managedFields'];

@@ -7,7 +7,7 @@ import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { planInstance, type DesiredInstance } from '../../../src/hostagent/instance/plan.ts';
-import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
+import { QmpMonitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { neverAborted as signal } from '../build-objects.ts';
 import { createTestHost } from './test-host.ts';
 
@@ -34,7 +34,7 @@ export async function openEmptyMachine(hostName: string) {
     clock,
     dataDir: host.dataDir,
   });
-  const monitor = new Monitor({ clock, commands }, join(places.machines, name));
+  const monitor = new QmpMonitor({ clock, commands }, join(places.machines, name));
   const rootfs = join(host.dataDir, 'volume', 'rootfs');
   const usual: RuntimeSpec = {
     name,

@@ -11,7 +11,7 @@ import { createBlockDriver } from '../../../src/hostagent/storage/block/block-dr
 import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
 import { exclusiveDiskUsage } from '../../../src/hostagent/storage/disk-usage.ts';
 import type { PoolRef, StorageDriver } from '../../../src/hostagent/storage/driver.ts';
-import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
+import { createIdRangeAllocator } from '../../../src/hostagent/storage/id-range-allocator.ts';
 import type { DiskStreams } from '../../../src/hostagent/storage/mounted/disk-streams.ts';
 import { createPoolFiles, type PoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 
@@ -29,7 +29,7 @@ export async function createLoopDriver(
     clock: systemClock,
     directory: places.pools,
     sessions: createSessionRunner(commands, `${places.sessions}2`),
-    ids: createIdBook(idMap, createRecordStore(join(places.records, 'ids'))),
+    ids: createIdRangeAllocator(idMap, createRecordStore(join(places.records, 'ids'))),
     name: 'lvm',
     defaultSource: (own, name) => join(own, `${name}.disks`),
     devices: { ...createLoopDevices(files), ...(streams && { streams }) },

@@ -9,14 +9,14 @@ import { resolveNode } from '../../../src/hostagent/device/node.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHost } from '../../../src/hostagent/host.ts';
 import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
-import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
+import { QmpMonitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { eventually } from '../eventually.ts';
 
 const { signal } = new AbortController();
 const commands = createCommandBroker(createLogger({ level: 'silent', name: 'passthrough' }));
 const { instances } = await createHost({ commands, clock, dataDir: '/run/data' });
 const name = 'default_vm';
-const monitor = new Monitor({ clock, commands }, `/run/data/machines/${name}`);
+const monitor = new QmpMonitor({ clock, commands }, `/run/data/machines/${name}`);
 const ask = async (command: string) => JSON.stringify(await monitor.ask(command, {}, signal));
 const spec: RuntimeSpec = {
   name,

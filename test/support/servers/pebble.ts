@@ -9,7 +9,7 @@ import type { LabMember } from '../../../scripts/lab/spec.ts';
 import { acmeHooksDirectory } from '../../../src/api/cluster/acme.ts';
 import { createAuthority, signMemberCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
-import { sendContent } from '../../../src/runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../src/runtime/send-streaming-request.ts';
 import { text } from 'node:stream/consumers';
 import { eventually } from '../eventually.ts';
 
@@ -64,7 +64,7 @@ export async function startPebble({ host, directory, validitySeconds }: PebbleOp
   started.adopt(start(host, ['pebble', '-config', file('json'), '-dnsserver', `${ip}:8053`]), stop);
   const rootPem = await eventually('Pebble', 30_000, async () =>
     text(
-      await sendContent(
+      await sendStreamingRequest(
         { server: `https://${ip}:15000`, caPem },
         { method: 'GET', path: '/roots/0' },
         AbortSignal.timeout(5_000),

@@ -13,7 +13,7 @@ import {
 import { describeUnsupportedSettings } from '../../../src/api/instance/machines.ts';
 import { parseRawIdmap } from '../../../src/api/instance/raw-idmap.ts';
 import { findRawDnsmasqProblem, findRawLxcProblem } from '../../../src/api/instance/raw-lines.ts';
-import { demandOf } from '../../../src/api/placement/demand.ts';
+import { resourceDemandOf } from '../../../src/api/placement/demand.ts';
 import { splitWords } from '../../../src/base/split-words.ts';
 import { parseGrant } from '../../../src/cli/cluster/grant-host-access.ts';
 import { expandEphemeralFlag } from '../../../src/cli/program/lxc-words.ts';
@@ -152,7 +152,7 @@ describe('the keys that LXD profiles use', () => {
 
   it('reserve a percentage of a host, up to what it has for instances', () => {
     const reserve = (memory: string) =>
-      demandOf(expand({ resources: { memory } }), 100 * 2 ** 30).memoryBytes / 2 ** 30;
+      resourceDemandOf(expand({ resources: { memory } }), 100 * 2 ** 30).memoryBytes / 2 ** 30;
     assert.deepEqual(['25%', '100%'].map(reserve), [25, 92]);
   });
 

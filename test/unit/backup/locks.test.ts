@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { explainInactiveSchedule, findObjectLockProblem } from '../../../src/api/cluster/backup.ts';
 import type { BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import type { VersionedStore } from '../../../src/backup/backup-store.ts';
-import { chooseVersions } from '../../../src/backup/lock/choose-versions.ts';
+import { chooseVersionsToLock } from '../../../src/backup/lock/choose-versions.ts';
 import { readListedBackups, readListedFiles } from '../../../src/backup/lock/version-list.ts';
 
 const at = (day: number): string => `2026-01-0${day}T12:00:00Z`;
@@ -18,7 +18,7 @@ describe('backup: the S3 object versions to lock', () => {
       sizeBytes: 1,
       writtenMs: 0,
     }));
-    return chooseVersions(found, [{ path, versionId: 'a', sizeBytes: 1, untilMs: 7 }], 'new.restic')
+    return chooseVersionsToLock(found, [{ path, versionId: 'a', sizeBytes: 1, untilMs: 7 }], 'new.restic')
       .map(({ versionId, untilMs }) => `${versionId} ${untilMs}`)
       .join();
   }

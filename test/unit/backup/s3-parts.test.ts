@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { cutIntoParts } from '../../../src/backup/s3-parts.ts';
+import { splitIntoParts } from '../../../src/backup/s3-parts.ts';
 
 const limits = { smallBytes: 4, largeBytes: 10, maxParts: 5 };
 
@@ -12,7 +12,7 @@ async function cut(length: number, chunkBytes: number): Promise<readonly number[
     content.subarray(index * chunkBytes, (index + 1) * chunkBytes),
   );
   const parts = [];
-  for await (const { bytes, isLast } of cutIntoParts(Readable.from(chunks), limits))
+  for await (const { bytes, isLast } of splitIntoParts(Readable.from(chunks), limits))
     parts.push({ bytes: Buffer.from(bytes), isLast });
   assert.deepEqual(Buffer.concat(parts.map(({ bytes }) => bytes)), content);
   assert.equal(

@@ -5,7 +5,7 @@ import { findSourceDiskPath, readIdmapBase } from '../../../src/cli/adopt/find-s
 import { createNameMapper, parseMapFlags } from '../../../src/cli/adopt/names.ts';
 import { planAdoption } from '../../../src/cli/adopt/plan-adoption.ts';
 import { listHostWideSysctls, planHostAccess } from '../../../src/cli/adopt/plan-host-access.ts';
-import type { Inventory, OldProject } from '../../../src/cli/adopt/read-inventory.ts';
+import type { Inventory, SourceProject } from '../../../src/cli/adopt/read-inventory.ts';
 import { recoverAdoptedNames } from '../../../src/cli/adopt/recover-names.ts';
 import type { LxdDevices, LxdInstance } from '../../../src/lxd/lxd-objects.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
@@ -18,7 +18,7 @@ const bridge = {
   memberConfigs: {},
 };
 
-function plan(project: Partial<OldProject>, borrowsBridges = true) {
+function plan(project: Partial<SourceProject>, borrowsBridges = true) {
   const empty = {
     name: 'default',
     instances: [],

@@ -8,7 +8,7 @@ import {
   parseAnnouncement,
 } from '../../../src/cli/shared/discovery/discovery-protocol.ts';
 import { createPassphrase, readPassphrase } from '../../../src/cli/shared/discovery/passphrase.ts';
-import { createSessionCipher } from '../../../src/cli/shared/discovery/seal.ts';
+import { createSessionCipher } from '../../../src/cli/shared/discovery/session-cipher.ts';
 
 describe('cli/discovery', () => {
   it('makes passphrases of four words, and reads them as people type them', () => {

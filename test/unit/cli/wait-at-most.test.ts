@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { waitAtMost } from '../../../src/cli/shared/wait-at-most.ts';
+import { waitWithTimeout } from '../../../src/cli/shared/wait-with-timeout.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('cli: a bounded wait in "muster adopt"', () => {
   const begin = (clock: FakeClock, signal: AbortSignal) =>
-    waitAtMost(
+    waitWithTimeout(
       { signal },
       'making',
       'network lan',

@@ -4,7 +4,10 @@ import { networkForwards, networks } from '../../../src/api/generated/resources.
 import type { Network } from '../../../src/api/generated/network.ts';
 import { hashReportInputs, type ObjectWithMemberReports } from '../../../src/api/member-report.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { createReportAssembler, type AssemblerDeps } from '../../../src/controllers/assemble-reports.ts';
+import {
+  createReportAssembler,
+  type ReportAssemblerDeps,
+} from '../../../src/controllers/assemble-reports.ts';
 import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
 import { reportMemberStatusEntry } from '../../../src/hostagent/report-member-status-entry.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -33,7 +36,7 @@ function start<T extends ObjectWithMemberReports>(count: number, first: T) {
     },
   };
   const take = createReportAssembler(
-    { clock, clusterApi, countMembers: () => count } as AssemblerDeps,
+    { clock, clusterApi, countMembers: () => count } as ReportAssemblerDeps,
     neverAborted,
   );
   const toolsOf = (memberName: string, sendReport = (report: unknown) => take(memberName, report)) =>

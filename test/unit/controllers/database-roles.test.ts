@@ -6,7 +6,7 @@ import { createRoleController } from '../../../src/controllers/database-roles.ts
 import { AnnouncedShutdowns } from '../../../src/consensus/membership/departures.ts';
 import type { ControllerInformers } from '../../../src/controllers/informers.ts';
 import { createDatabaseView, type DatabaseNode } from '../../../src/controllers/views/database-view.ts';
-import { createWorld } from '../../../src/controllers/views/world.ts';
+import { createClusterView } from '../../../src/controllers/views/cluster-view.ts';
 import type { DatabaseRole } from '../../../src/reconcilers/member/role-view.ts';
 import type { Informer } from '../../../src/runtime/informer.ts';
 import { buildMember } from '../../support/build-objects.ts';
@@ -80,7 +80,7 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
     members: fixed(...names.map((name) => buildMember(name))),
   } as unknown as ControllerInformers; // -- empty caches are of every kind
   const view = createDatabaseView({ database, clock, memberName: names[0] ?? '' });
-  const world = createWorld(informers, view, compilePlacementExpression);
+  const world = createClusterView(informers, view, compilePlacementExpression);
   const tools = {
     clock,
     random: () => 1,

@@ -10,8 +10,8 @@ import {
   cleanUpTransfer,
 } from '../../../src/controllers/transfer/release-copies-phase.ts';
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
-import { plan } from '../../../src/controllers/transfer/plan.ts';
-import { copyDependencies, prepare } from '../../../src/controllers/transfer/prepare.ts';
+import { planTransferPhase } from '../../../src/controllers/transfer/plan.ts';
+import { copyDependencies, createCopiesPhase } from '../../../src/controllers/transfer/prepare.ts';
 import { TransferEndpoint } from '../../../src/controllers/transfer/side.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
@@ -141,7 +141,7 @@ describe('controllers: a Transfer', () => {
   it('does not refresh a volume of a running instance, whose writes would be lost at its next stop', async () => {
     const spec = { devices: { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } } as const;
     const planWith = (status: Instance['status']) =>
-      plan(
+      planTransferPhase(
         buildTransferContext(
           refresh,
           {},
@@ -167,7 +167,7 @@ describe('controllers: a Transfer', () => {
       const source = openSide([volume]);
       const from = { kind: 'Transfer', name: 'earlier' } as const;
       const copy = { ...volume, metadata: { name: 'data', annotations }, spec: { ...volume.spec, from } };
-      await prepare(buildTransferContext(refresh, {}, source, openSide([copy], deeds)));
+      await createCopiesPhase(buildTransferContext(refresh, {}, source, openSide([copy], deeds)));
       assert.match(deeds.join(), isKept ? /^create volume-data\.overwritten-\w+$/ : /^$/);
     });
   }

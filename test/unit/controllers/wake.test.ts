@@ -33,7 +33,7 @@ import { withProfileSchedules } from '../../../src/controllers/snapshot-schedule
 import { createStorageVolumeController } from '../../../src/controllers/storage-volume.ts';
 import { createDatabaseView } from '../../../src/controllers/views/database-view.ts';
 import { enqueueOnUsedByChange } from '../../../src/controllers/views/wakers.ts';
-import { createWorld, type World } from '../../../src/controllers/views/world.ts';
+import { createClusterView, type ClusterView } from '../../../src/controllers/views/cluster-view.ts';
 import {
   buildCondition,
   buildImage,
@@ -112,13 +112,13 @@ function buildUnresolved(name: string, reason: string): Instance {
 }
 
 function pickPolicyController(name: string) {
-  return (world: World, tools: ControllerTools): Controller =>
+  return (world: ClusterView, tools: ControllerTools): Controller =>
     createPolicyControllers(world, tools).find((one) => one.name === name) ?? assert.fail(name);
 }
 
 /** Nothing may cost the square of what there is: a change wakes those that it concerns, and not all of a kind. */
 describe('controllers: which objects a change requeues', () => {
-  type Create = (world: World, tools: ControllerTools) => Controller;
+  type Create = (world: ClusterView, tools: ControllerTools) => Controller;
   const cases: readonly {
     readonly name: string;
     readonly create: Create;
@@ -248,7 +248,7 @@ describe('controllers: which objects a change requeues', () => {
       const clock = new FakeClock();
       const informers = createInformers();
       const database = { lastHeard: () => new Map<string, number>() };
-      const world = createWorld(
+      const world = createClusterView(
         informers,
         createDatabaseView({ database, clock, memberName: 'one' }),
         compilePlacementExpression,
@@ -299,7 +299,7 @@ describe('controllers: the users of a profile are counted again', () => {
       const clock = new FakeClock();
       const informers = createInformers();
       const database = { lastHeard: () => new Map<string, number>() };
-      const world = createWorld(
+      const world = createClusterView(
         informers,
         createDatabaseView({ database, clock, memberName: 'one' }),
         compilePlacementExpression,
@@ -324,7 +324,7 @@ describe('controllers: the work for one change does not grow with the number of 
     const informers = createInformers();
     const database = { lastHeard: () => new Map<string, number>() };
     const view = createDatabaseView({ database, clock, memberName: 'one' });
-    const world = createWorld(informers, view, compilePlacementExpression);
+    const world = createClusterView(informers, view, compilePlacementExpression);
     const reads = { count: 0 };
     const get = (instance: Instance, field: keyof Instance): unknown => {
       reads.count += 1;

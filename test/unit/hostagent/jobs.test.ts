@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { namespaceOfVolume } from '../../../src/hostagent/instance/names.ts';
-import { createJobs, type Jobs, type Work } from '../../../src/hostagent/jobs.ts';
+import { createJobs, type Jobs, type JobFunction } from '../../../src/hostagent/jobs.ts';
 import { nameStandbySlotVolume } from '../../../src/hostagent/standby/name-standby-slot-volume.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -14,7 +14,7 @@ function open(maxAtOnce = 2) {
   const begun: string[] = [];
   const ends = new Map<string, (error?: Error) => void>();
   const workOn =
-    (on: string): Work =>
+    (on: string): JobFunction =>
     (report, signal) =>
       new Promise((resolve, reject) => {
         begun.push(on);

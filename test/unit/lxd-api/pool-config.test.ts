@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { storagePools } from '../../../src/api/generated/resources.ts';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
-import { buildPool, showPoolConfig } from '../../../src/lxd-api/resources/pool-config.ts';
+import { buildPool, toLxdPoolConfig } from '../../../src/lxd-api/resources/pool-config.ts';
 
 describe('lxd-api/resources/pool-config', () => {
   it('shows the keys of a pool that kubectl has created', () => {
     const { apiVersion, kind } = storagePools;
     const show = (spec: StoragePool['spec']) =>
-      showPoolConfig({ apiVersion, kind, metadata: { name: 'p' }, spec }, 'n1');
+      toLxdPoolConfig({ apiVersion, kind, metadata: { name: 'p' }, spec }, 'n1');
     assert.deepEqual(show({ driver: 'nfs', nfs: { server: 'fd00::1', path: '/a' }, takeOver: true }), {
       'nfs.export': '[fd00::1]:/a',
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { showInstance } from '../../../src/lxd/views/instance-view.ts';
-import { showState, type Usage } from '../../../src/lxd/views/state-view.ts';
+import { toLxdInstance } from '../../../src/lxd/views/instance-view.ts';
+import { toLxdInstanceState, type Usage } from '../../../src/lxd/views/state-view.ts';
 import { buildInstance } from '../../support/build-objects.ts';
 
 describe('lxd: the state of a running VM', () => {
@@ -11,9 +11,9 @@ describe('lxd: the state of a running VM', () => {
     spec: { type: 'virtual-machine' },
     status: { state: 'Running', addresses },
   });
-  const view = showInstance(vm, { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() });
+  const view = toLxdInstance(vm, { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() });
   const show = (usage?: Usage) =>
-    showState(vm, view, usage, new Map()) as { processes: number; network: object };
+    toLxdInstanceState(vm, view, usage, new Map()) as { processes: number; network: object };
 
   it('has -1 processes until its agent has reported them', () => {
     const usage = { cpuSeconds: 1, memoryBytes: 1, processCount: 7, interfaces: {} };

@@ -3,7 +3,7 @@ import { backupLabel } from '../../../src/api/cluster/backup.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import { instanceRules } from '../../../src/lxd/instance-settings.ts';
-import { showConfig, writeConfig } from '../../../src/lxd/views/config-view.ts';
+import { toLxdConfig, writeConfig } from '../../../src/lxd/views/config-view.ts';
 import { selectShownSnapshots } from '../../../src/lxd/views/instance-view.ts';
 import { parseFilter } from '../../../src/lxd/views/parse-filter.ts';
 
@@ -20,7 +20,7 @@ describe('lxd/views/config-view', () => {
   ];
   for (const config of configs) {
     it(`returns ${JSON.stringify(config)} as written, and forgets it when it is removed`, () => {
-      assert.deepEqual(showConfig(instanceRules, write(config)), config);
+      assert.deepEqual(toLxdConfig(instanceRules, write(config)), config);
       const { metadata, spec } = write(config, {});
       assert.deepEqual([spec, metadata.annotations ?? {}], [empty.spec, {}]);
     });
@@ -44,7 +44,7 @@ describe('lxd/views/config-view', () => {
   it('ignores an annotation that is not its own', () => {
     for (const text of ['{', '[]', '{"config":{"a":1,"b":[]}}']) {
       const metadata = { name: 'a', annotations: { 'muster.dev/lxd-spellings': text } };
-      assert.deepEqual(showConfig(instanceRules, { metadata, spec: {} }), {});
+      assert.deepEqual(toLxdConfig(instanceRules, { metadata, spec: {} }), {});
     }
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { inUse, inUseProtectionStep } from '../../../src/reconcilers/in-use.ts';
+import { inUseStep, inUseProtectionStep } from '../../../src/reconcilers/in-use.ts';
 import { buildProfile, runStep } from '../../support/build-objects.ts';
 
 describe('reconcilers/in-use', () => {
@@ -61,7 +61,7 @@ describe('reconcilers/in-use', () => {
         ...(deleting ? { deletionTimestamp: '2026-01-01T00:00:00Z' } : {}),
       });
       const deps = { listUsers: () => users, listHolders: () => holders };
-      const outcome = await runStep(inUse, object, deps);
+      const outcome = await runStep(inUseStep, object, deps);
       await runStep(inUseProtectionStep, object, deps);
       assert.deepEqual([outcome, object.metadata.finalizers ?? []], [want, keeps]);
     });

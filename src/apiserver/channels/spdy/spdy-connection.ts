@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
-import { untilWritten } from '../../../base/until-written.ts';
+import { awaitWriteCallback } from '../../../base/await-write-callback.ts';
 import { startKeepalive } from '../keepalive.ts';
 import {
   buildSynReplyFrame,
@@ -154,7 +154,7 @@ export class SpdyConnection {
 
   /** Waits until the frame is written, so that a client that does not read its replies is not read from either. */
   #send(frame: Buffer): Promise<void> {
-    return untilWritten((done) => this.#connection.write(frame, done));
+    return awaitWriteCallback((done) => this.#connection.write(frame, done));
   }
 }
 

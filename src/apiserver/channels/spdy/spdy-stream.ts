@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import { untilWritten } from '../../../base/until-written.ts';
+import { awaitWriteCallback } from '../../../base/await-write-callback.ts';
 import type { SpdyHeaders } from './header-reader.ts';
 
 type Done = (error?: Error | null) => void;
@@ -24,7 +24,7 @@ export class SpdyStream extends Duplex {
 
   /** Resolves when the content has been written. */
   send(content: Uint8Array): Promise<void> {
-    return untilWritten((done) => this.write(content, done));
+    return awaitWriteCallback((done) => this.write(content, done));
   }
 
   /** Returns whether the stream can buffer more. */

@@ -5,7 +5,7 @@ import { controllersGroup } from '../../../api/names.ts';
 import { createLoadBasedDelay } from '../../../base/create-load-based-delay.ts';
 import { isConsensusError } from '../../../consensus/consensus-error.ts';
 import { openWebSocketResponse } from '../../channels/open-web-socket-response.ts';
-import { commonHeaders } from '../../http/answer.ts';
+import { commonHeaders } from '../../http/response.ts';
 import { type Exchange, flushHead, sendHead } from '../../http/exchange.ts';
 import type { StoredEntry } from '../../../consensus/store/store.ts';
 import { asUpgrade } from '../../http/upgrade.ts';

@@ -10,7 +10,11 @@ import { checkNameMatches, checkNamespaceMatches } from '../object-place.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
 /** Returns the configuration with its name, limited to the part that the request can write. Throws a 400 if it is invalid. */
-export function checkApplied(context: ResourceContext, place: NamespacedName, value: JsonObject): JsonObject {
+export function validateApplyConfiguration(
+  context: ResourceContext,
+  place: NamespacedName,
+  value: JsonObject,
+): JsonObject {
   const { kind } = context;
   const { apiVersion = '', kind: given = '' } = value;
   if (apiVersion === '' || given === '') {

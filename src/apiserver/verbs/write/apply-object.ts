@@ -5,7 +5,7 @@ import { parseMediaType } from '../../http/accept.ts';
 import { readBody } from '../../http/request-body.ts';
 import { applyToObject } from '../../managed-fields/apply-to-object.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
-import type { Tracking } from '../../managed-fields/track-write.ts';
+import type { FieldTrackingMode } from '../../managed-fields/track-write.ts';
 import { withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
@@ -13,8 +13,8 @@ import { type NamespacedName, storageKey } from '../../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../../schema/field-cause.ts';
 import { findForbiddenNulls } from '../../schema/forbidden-nulls.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
-import { checkApplied } from './applied-configuration.ts';
-import { checkMayCreate, insert } from './create-object.ts';
+import { validateApplyConfiguration } from './applied-configuration.ts';
+import { checkMayCreate, insertObject } from './create-object.ts';
 import { checkUidIsKept, requireStoredObject, namespacedNameOf } from '../object-place.ts';
 import { replaceObject } from './replace-object.ts';
 import type { ObjectResult, ResourceContext } from '../resource-context.ts';
@@ -41,7 +41,7 @@ interface Application {
 export async function applyObject(
   deps: WriteDeps,
   context: ResourceContext,
-  readConfiguration = checkApplied,
+  readConfiguration = validateApplyConfiguration,
 ): Promise<ObjectResult> {
   const { exchange, kind, info } = context;
   const options = parseApplyOptions(exchange.url.searchParams);
@@ -67,7 +67,7 @@ async function createApplied(
 ): Promise<ObjectResult> {
   checkUidIsKept(context.kind, application.configuration, undefined);
   checkMayCreate(deps, context);
-  return insert(deps, context, { ...application, ...mergeApplied(deps, context, application, {}) });
+  return insertObject(deps, context, { ...application, ...mergeApplied(deps, context, application, {}) });
 }
 
 async function updateApplied(
@@ -87,7 +87,7 @@ function mergeApplied(
   context: ResourceContext,
   { configuration, options }: Application,
   live: JsonObject,
-): { readonly input: JsonObject; readonly tracking: Tracking } {
+): { readonly input: JsonObject; readonly tracking: FieldTrackingMode } {
   const { kind } = context;
   const self = managerIdentity(context, options.fieldManager, 'Apply');
   const { object, managers } = applyToObject({

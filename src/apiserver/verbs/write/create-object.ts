@@ -6,7 +6,7 @@ import { requirePermission } from '../../authz/authorizer.ts';
 import { attributesOf } from '../../authz/request-attributes.ts';
 import { readObject } from '../../decode/decode-body.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
-import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
+import { type FieldTrackingMode, trackWrite } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { WriteConflict, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
@@ -39,7 +39,7 @@ export async function createObject(deps: WriteDeps, context: ResourceContext): P
   if ((metadataOf(input).resourceVersion ?? '') !== '') {
     throw apiError('BadRequest', 'resourceVersion should not be set on objects to be created');
   }
-  return insert(deps, context, { input, duplicateFields, options });
+  return insertObject(deps, context, { input, duplicateFields, options });
 }
 
 /** A PUT or an apply of a missing object creates it, so permission to update must not bypass permission to create. */
@@ -52,11 +52,11 @@ interface NewObject {
   readonly duplicateFields: readonly string[];
   readonly options: WriteOptions;
   /** How the write is recorded in managedFields. The default is an ordinary update. */
-  readonly tracking?: Tracking;
+  readonly tracking?: FieldTrackingMode;
 }
 
 /** Stores the object. If a generated name is taken, tries another one. */
-export async function insert(
+export async function insertObject(
   deps: WriteDeps,
   context: ResourceContext,
   draft: NewObject,

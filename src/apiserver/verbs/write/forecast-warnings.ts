@@ -1,7 +1,7 @@
 import { musterGroup } from '../../../api/meta.ts';
 import { resourceOfKind } from '../../../api/references/find-references.ts';
 import type { PendingWrite, WriteDeps } from '../../admission/admission-rule.ts';
-import { warnOfDependencies, type MayGet } from '../../admission/dependency-warnings.ts';
+import { warnOfDependencies, type ReadPermissionCheck } from '../../admission/dependency-warnings.ts';
 import { warnOfDetaching } from '../../admission/detach-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
@@ -14,7 +14,7 @@ export async function forecastWarnings(
 ): Promise<readonly string[]> {
   const isSystem = user.groups.includes(controllersGroup) || user.groups.includes(membersGroup);
   if (isSystem) return [];
-  const mayGet: MayGet = ({ kind, name, namespace }) => {
+  const mayGet: ReadPermissionCheck = ({ kind, name, namespace }) => {
     const { apiVersion, plural: resource } = resourceOfKind(kind);
     const right = { verb: 'get', group: apiVersion === 'v1' ? '' : musterGroup, resource, name };
     return deps.authorizer.decide(user, { ...right, ...(namespace && { namespace }) }).isAllowed;

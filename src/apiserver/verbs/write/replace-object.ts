@@ -5,7 +5,7 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitWrite } from '../../admission/admit.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
-import { type Tracking, trackWrite } from '../../managed-fields/track-write.ts';
+import { type FieldTrackingMode, trackWrite } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { replaceStored } from '../../registry/commit-write.ts';
 import { WriteConflict, requireCurrentRevision } from '../../registry/fresh-state.ts';
@@ -26,7 +26,7 @@ interface Replacement {
   readonly input: JsonObject;
   readonly duplicateFields: readonly string[];
   readonly options: WriteOptions;
-  readonly tracking: Tracking;
+  readonly tracking: FieldTrackingMode;
 }
 
 /**

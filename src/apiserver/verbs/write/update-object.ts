@@ -8,7 +8,7 @@ import { qualifiedResource, resourceDetails } from '../../registry/refusals.ts';
 import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { ServedKind } from '../../schema/served-kind.ts';
-import { checkMayCreate, insert } from './create-object.ts';
+import { checkMayCreate, insertObject } from './create-object.ts';
 import {
   checkNameMatches,
   checkNamespaceMatches,
@@ -37,7 +37,7 @@ export async function updateObject(deps: WriteDeps, context: ResourceContext): P
   return withFreshState(deps.store, exchange.signal, () => {
     if (mayCreate && deps.store.get(storageKey(kind.prefix, place)) === undefined) {
       checkMayCreate(deps, context);
-      return insert(deps, context, { input, duplicateFields, options });
+      return insertObject(deps, context, { input, duplicateFields, options });
     }
     const { entry } = requireStoredObject(deps, kind, place);
     checkRevisionGiven(kind.served, place.name, metadataOf(input).resourceVersion);

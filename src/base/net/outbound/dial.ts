@@ -6,7 +6,7 @@ import { isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import type { Client } from 'undici';
 import { refuseIfIsolated } from '../../isolation.ts';
-import { orAborted } from '../../or-aborted.ts';
+import { raceWithAbort } from '../../race-with-abort.ts';
 import { hostOf, portOf, type HttpProxy } from './choose-proxy.ts';
 import { connectTcp } from './connect-tcp.ts';
 
@@ -25,7 +25,7 @@ const cached: { version?: number; context?: SecureContext } = {};
 export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortSignal): Promise<Socket> {
   refuseIfIsolated(`contact ${url.host}`);
   if (proxy === undefined) {
-    const found = addresses ?? (await orAborted(lookup(hostOf(url), { all: true }), signal));
+    const found = addresses ?? (await raceWithAbort(lookup(hostOf(url), { all: true }), signal));
     return connectTcp(found, portOf(url), signal);
   }
   const path = `${url.hostname}:${portOf(url)}`;

@@ -9,11 +9,11 @@ import { instances, storageVolumes } from '../../../api/generated/resources.ts';
 import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import { resourcePath, type Resource } from '../../../api/resource.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 import type { ListOptions } from '../../../runtime/cluster-api.ts';
 import { runRemote } from '../../../runtime/run-remote.ts';
-import { sendContent } from '../../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../runtime/send-streaming-request.ts';
 import { watchListUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -162,7 +162,9 @@ export async function readBootLog(
     stdout: sink,
     stderr: sink,
   })
-    .then((program) => orAborted(program.ended, AbortSignal.timeout(readMs)).finally(() => program.close()))
+    .then((program) =>
+      raceWithAbort(program.ended, AbortSignal.timeout(readMs)).finally(() => program.close()),
+    )
     .then(
       (code) => code === 0,
       () => false,
@@ -170,7 +172,7 @@ export async function readBootLog(
   if (!isRead) {
     text = '';
     const asked = { method: 'GET', path: `${path}/log?tailLines=${maxLines}` } as const;
-    await pipeline(await sendContent(endpoint, asked, AbortSignal.timeout(readMs)), sink);
+    await pipeline(await sendStreamingRequest(endpoint, asked, AbortSignal.timeout(readMs)), sink);
   }
   const lines = stripVTControlCharacters(text).trimEnd().split('\n').slice(-maxLines);
   return [

@@ -1,7 +1,7 @@
 import type { LxdIndex } from './parse-index.ts';
 
 /** The location of the disks in an export. Names are raw bytes, like those of entries. */
-export interface Layout {
+export interface ArchiveLayout {
   /** Each disk's directory, without `.img` or `.bin`, by snapshot name. Oldest first, and the current disk last, as "". */
   readonly directories: ReadonlyMap<string, string>;
   /** Each disk is the file `DIRECTORY.img`. */
@@ -16,7 +16,7 @@ const places = {
   'virtual-machine': ['virtual-machine', 'virtual-machine-snapshots'],
 } as const;
 
-export function findLayout({ type, volume, snapshots }: LxdIndex): Layout {
+export function findArchiveLayout({ type, volume, snapshots }: LxdIndex): ArchiveLayout {
   const [present, past] = places[type];
   const directories = snapshots.map(({ name }) => [name, `backup/${past}/${toBytes(name)}`] as const);
   return {

@@ -1,8 +1,8 @@
 import type { Backup } from '../backup.ts';
-import { openContent, type Source } from '../open-content.ts';
+import { openContent, type InputSource } from '../open-content.ts';
 import { readText, type Entry } from '../../../base/tar/entry.ts';
 import { readEntries } from '../../../base/tar/read-entries.ts';
-import { findLayout } from './layout.ts';
+import { findArchiveLayout } from './layout.ts';
 import { maxYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
 import { receiveStreams, requireReceiver } from './receive-streams.ts';
 import { splitDisks } from './split-disks.ts';
@@ -10,10 +10,10 @@ import { splitDisks } from './split-disks.ts';
 export const lxdIndexEntry = 'backup/index.yaml';
 
 /** Opens the output of `lxc export`, `incus export` or their `storage volume export`. */
-export async function openLxdBackup(source: Source, indexText: string): Promise<Backup> {
+export async function openLxdBackup(source: InputSource, indexText: string): Promise<Backup> {
   const index = await completeIndex(source, indexText);
   const { instance, volume, snapshots, optimizedFor, type } = index;
-  const layout = findLayout(index);
+  const layout = findArchiveLayout(index);
   const receiver = optimizedFor === undefined ? undefined : requireReceiver(optimizedFor, layout);
   const hasTpm = Object.values(instance?.expanded_devices ?? {}).some((device) => device['type'] === 'tpm');
   const isStateful = snapshots.some(({ stateful }) => stateful === true);
@@ -48,11 +48,11 @@ async function* withoutIndex(entries: AsyncIterable<Entry>): AsyncGenerator<Entr
 }
 
 /** Older exports describe the instance only in a file on its disk, which takes one more pass to read. */
-async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
+async function completeIndex(source: InputSource, text: string): Promise<LxdIndex> {
   const index = parseLxdIndex(text);
   if (index.instance !== undefined || index.volume !== undefined) return index;
   await using content = await openContent(source);
-  const wanted = `${findLayout(index).directories.get('') ?? ''}/backup.yaml`;
+  const wanted = `${findArchiveLayout(index).directories.get('') ?? ''}/backup.yaml`;
   for await (const entry of readEntries(content.reader)) {
     if (entry.name !== wanted) continue;
     const whole = parseLxdIndex(text, await readText(entry, maxYamlBytes));

@@ -5,13 +5,13 @@ import { openSpool, spoolAll } from '../scratch-file.ts';
 import { createByteReader } from '../../../base/tar/byte-reader.ts';
 import { readText, printableEntryName, printableText, type Entry } from '../../../base/tar/entry.ts';
 import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';
-import { toBytes, type Layout } from './layout.ts';
+import { toBytes, type ArchiveLayout } from './layout.ts';
 import { listOf, maxYamlBytes, parseFields, textOf } from './parse-index.ts';
 import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';
 
 interface Receiving extends BackupReadContext {
   readonly receiver: OpenReceiver;
-  readonly layout: Layout;
+  readonly layout: ArchiveLayout;
   readonly signal: AbortSignal;
 }
 
@@ -19,7 +19,7 @@ const headerEntry = 'backup/optimized_header.yaml';
 const maxStreams = 100_000;
 const plainWay = 'export it without --optimized-storage';
 
-export function requireReceiver(optimizedFor: string, { isBlock }: Layout): OpenReceiver {
+export function requireReceiver(optimizedFor: string, { isBlock }: ArchiveLayout): OpenReceiver {
   if (optimizedFor !== 'btrfs' && optimizedFor !== 'zfs')
     throw new Error(
       `it contains streams of the driver "${printableText(optimizedFor)}", which is not supported; ${plainWay}`,
@@ -95,7 +95,7 @@ function nameStream(directory: string, path: string): string {
     : `${directory}_${path.replaceAll('-', '--').replaceAll('/', '-')}.bin`;
 }
 
-function place(entry: Entry, directory: string, path: string, { isBlock }: Layout): Entry {
+function place(entry: Entry, directory: string, path: string, { isBlock }: ArchiveLayout): Entry {
   if (isBlock && path === '' && entry.name === diskFile) return { ...entry, name: `${directory}.img` };
   const below = (name: string): string => [directory, path, name].filter(Boolean).join('/');
   return {

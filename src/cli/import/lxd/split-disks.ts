@@ -11,7 +11,7 @@ import {
 } from '../../../base/tar/entry.ts';
 import { unshiftOwnerIds, type IdRange } from '../owners.ts';
 import { createTreeWriter, type ReportSkippedItem, type TreeWriter } from '../tree-writer.ts';
-import { findLayout, relativeEntryName, type Layout } from './layout.ts';
+import { findArchiveLayout, relativeEntryName, type ArchiveLayout } from './layout.ts';
 import { listOf, parseFields, readIdRanges, textOf, type LxdIndex } from './parse-index.ts';
 
 const maxSideFiles = 256;
@@ -27,7 +27,7 @@ export async function splitDisks(
   entries: AsyncIterable<Entry>,
   reading: BackupReadContext,
 ): Promise<ReadonlyMap<string, Disk>> {
-  const layout = findLayout(index);
+  const layout = findArchiveLayout(index);
   const place = createPlacer(layout);
   const trees = createTrees(index, reading);
   const sideFiles = new Map<string, string>();
@@ -77,7 +77,11 @@ function describeDisks(
 ) {
   const architecture = instance?.architecture || machine();
   const hasRun = instance?.config?.['volatile.apply_template'] !== 'create';
-  const { described, texts } = keepTemplates(type === 'container' ? files : new Map(), hasRun, leaveOut);
+  const { described, texts } = preserveImageTemplates(
+    type === 'container' ? files : new Map(),
+    hasRun,
+    leaveOut,
+  );
   return {
     present: packMetadata({ architecture, ...described }, texts),
     past: packMetadata({ architecture }),
@@ -100,7 +104,7 @@ interface Placed {
   readonly entry?: Entry;
 }
 
-function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) => Placed | undefined {
+function createPlacer({ directories, isBlock, root }: ArchiveLayout): (entry: Entry) => Placed | undefined {
   const disks = new Map([...directories].map(([disk, directory]) => [directory, disk]));
   return (entry) => {
     const ofImage = isBlock && entry.type === 'file' && entry.name.endsWith('.img');
@@ -127,7 +131,7 @@ function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) =>
  * run, the `create` trigger is dropped because it would overwrite the owner's changes, except for /etc/hostname, which is
  * never unpacked.
  */
-export function keepTemplates(
+export function preserveImageTemplates(
   files: ReadonlyMap<string, string>,
   hasRun: boolean,
   leaveOut: ReportSkippedItem,

@@ -11,7 +11,7 @@ const hasAddress: Test = ({ status }, value) =>
   (status?.addresses ?? []).some(({ address }) => containsSubnet(value, address));
 
 const tests: ReadonlyMap<string, Test> = new Map<string, Test>([
-  ['name', ({ metadata }, value) => matches(metadata.name, value)],
+  ['name', ({ metadata }, value) => matchesFilter(metadata.name, value)],
   ['status', ({ status }, value) => (status?.state ?? 'Pending').toLowerCase() === value.toLowerCase()],
   ['type', ({ spec }, value) => instanceType(spec) === value.toLowerCase()],
   ['location', ({ status }, value) => status?.member === value],
@@ -51,7 +51,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
     const found = readConfigKey(spec, key);
     return (
       spellings.includes(found) ||
-      (found !== '' && [word.slice(key.length + 1), ...values].some((value) => matches(found, value)))
+      (found !== '' && [word.slice(key.length + 1), ...values].some((value) => matchesFilter(found, value)))
     );
   };
 }
@@ -64,10 +64,10 @@ export function parseNameFilter(word: string): (instance: Instance) => boolean {
     );
   if (compile(word) === undefined)
     throw new UsageError(`"${word}" is neither the start of a name nor a regular expression`);
-  return ({ metadata }) => metadata.name.startsWith(word) || matches(metadata.name, word);
+  return ({ metadata }) => metadata.name.startsWith(word) || matchesFilter(metadata.name, word);
 }
 
-export function matches(text: string, pattern: string): boolean {
+export function matchesFilter(text: string, pattern: string): boolean {
   return compile(pattern)?.test(text) === true;
 }
 

@@ -5,7 +5,7 @@ import { isWorthShowing, openProgressLine, mentionsByteCount } from '../../share
 import {
   findPlacementFailure,
   type Progress,
-  type Waiting,
+  type WaitingProgress,
 } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
@@ -68,7 +68,7 @@ function isCopying({ status }: Instance): boolean {
 
 function refuseToWait(
   { metadata: { name }, spec, status }: Instance,
-  { isMemberOffline, isStalled, message }: Waiting,
+  { isMemberOffline, isStalled, message }: WaitingProgress,
   done: string,
 ): void {
   if (isMemberOffline) {

@@ -15,7 +15,7 @@ import {
   type JoinIntent,
   readLine,
 } from './discovery-protocol.ts';
-import { createSessionCipher } from './seal.ts';
+import { createSessionCipher } from './session-cipher.ts';
 
 export interface FoundInitiator extends Announcement {
   readonly address: string;

@@ -14,7 +14,7 @@ import {
   type JoinVerdict,
   readLine,
 } from './discovery-protocol.ts';
-import { createSessionCipher, type SessionCipher } from './seal.ts';
+import { createSessionCipher, type SessionCipher } from './session-cipher.ts';
 
 export interface TrustSessionOptions {
   readonly passphrase: string;

@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { alignTimer } from '../../../base/align-timer.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { retainedBytesOf, type History } from '../state/history.ts';
+import { retainedBytesOf, type RevisionHistory } from '../state/history.ts';
 import type { LogTable } from './log-table.ts';
 import type { Sequencer } from './sequencer.ts';
 import { CompactionSweep } from './sweep.ts';
@@ -104,7 +104,7 @@ export class SupersededRowCounter {
   }
 
   /** Adds the rows superseded between the floor and `target`. Deletion rows in that range count as superseded too. */
-  count(history: History, target: number, nowMs: number): void {
+  count(history: RevisionHistory, target: number, nowMs: number): void {
     for (const record of history.after(history.floor)) {
       if (record.revision > target) break;
       for (const { entry, previous } of record.changes) {
@@ -136,7 +136,7 @@ export class SupersededRowCounter {
 
 /** Returns the highest compaction floor that the limits allow, which is the current floor if nothing can be dropped. */
 export function planCompactionFloor(
-  history: History,
+  history: RevisionHistory,
   revision: number,
   nowMs: number,
   limits: CompactionLimits,

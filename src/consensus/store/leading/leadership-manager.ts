@@ -5,7 +5,7 @@ import { alignTimer } from '../../../base/align-timer.ts';
 import type { Logger } from '../../../base/logger.ts';
 import type { DatabaseClient, DatabaseConnection } from '../../engine/database.ts';
 import { ConsensusError } from '../../consensus-error.ts';
-import type { TargetHolder } from '../commit-target.ts';
+import type { CommitTargetHolder } from '../commit-target.ts';
 import type { CompactionLimits } from './compactor.ts';
 import { LeadingTerm } from './leading-term.ts';
 import type { FindRefusal } from './sequencer.ts';
@@ -17,7 +17,7 @@ export interface LeadershipManagerOptions {
   readonly self: { readonly id: string; readonly name: string };
   readonly database: DatabaseClient;
   readonly state: StoreState;
-  readonly targets: TargetHolder;
+  readonly targets: CommitTargetHolder;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly leaseMs: number;

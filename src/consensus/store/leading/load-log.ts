@@ -1,5 +1,5 @@
 import type { DatabaseConnection } from '../../engine/database.ts';
-import { History } from '../state/history.ts';
+import { RevisionHistory } from '../state/history.ts';
 import { KeySpace } from '../state/key-space.ts';
 import { firstPosition, revisionOf } from './log-table.ts';
 import type { CommittedRevision, StateContent } from '../state/store-state.ts';
@@ -40,7 +40,7 @@ export async function loadContent(
 ): Promise<StateContent> {
   const { floor, seenMs, signal } = options;
   const keys = new KeySpace();
-  const history = new History(floor);
+  const history = new RevisionHistory(floor);
   let newest = floor;
   for await (const { revision, transactionId, operations } of loadRevisions(database, -1, signal)) {
     const changes = operations.map((operation) => keys.apply(operation, revision));

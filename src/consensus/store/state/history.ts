@@ -14,7 +14,7 @@ export interface RevisionRecord {
  * Recent revisions, dense and in order. Everything above `floor` is here; nothing at or below it.
  * The array is trimmed at the front lazily, so that dropping one revision does not move the others.
  */
-export class History {
+export class RevisionHistory {
   #records: (RevisionRecord | undefined)[] = [];
   readonly #revisions = new Map<string, number>();
   #head = 0;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { ConsensusError } from '../../consensus-error.ts';
-import { History, type RevisionRecord } from './history.ts';
+import { RevisionHistory, type RevisionRecord } from './history.ts';
 import { KeySpace } from './key-space.ts';
 import type {
   RangeOptions,
@@ -26,7 +26,7 @@ export interface CommittedRevision {
 export interface StateContent {
   readonly revision: number;
   readonly keys: KeySpace;
-  readonly history: History;
+  readonly history: RevisionHistory;
 }
 
 interface RevisionWaiter {
@@ -44,7 +44,7 @@ export class StoreState implements StoreReader {
   readonly #waiters = new Set<RevisionWaiter>();
   #revision = 0;
   #keys = new KeySpace();
-  #history = new History(0);
+  #history = new RevisionHistory(0);
 
   /** `nowMs` is monotonic: the age of history is measured with it. */
   constructor(nowMs: () => number) {
@@ -59,7 +59,7 @@ export class StoreState implements StoreReader {
     return this.#history.floor;
   }
 
-  get history(): History {
+  get history(): RevisionHistory {
     return this.#history;
   }
 

@@ -7,7 +7,7 @@ import { readStandardInput, standardInput } from '../../../documents/read-text.t
 import { writeConfig } from '../../../membership/files/config.ts';
 import { editFileName } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-import { report } from '../../report.ts';
+import { printProgress } from '../../print-progress.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { evaluateEdit, type EditableMember, type AcceptedMemberEdit } from './member-edit.ts';
@@ -24,7 +24,7 @@ export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<voi
     const before = listMembers(member, log);
     const result = await askForEdit(before, log, given);
     if (result === undefined) {
-      report('nothing was changed');
+      printProgress('nothing was changed');
       return;
     }
     if (result.areRolesChanged) await changeRoles(member, result.members, yes === true);
@@ -88,7 +88,7 @@ async function askForEdit(
     if (result.kind === 'unchanged') return undefined;
     if (result.kind === 'edited') return result;
     if (given !== undefined) throw new OperatorError(result.problem);
-    report(result.problem);
+    printProgress(result.problem);
     await confirmOrAbort('The editor opens again.', { operation: 'Cluster edit', yes: false });
   }
 }
@@ -110,7 +110,7 @@ async function changeAddresses(
     address,
     ...(address === config.address ? {} : { isMoved: true }),
   });
-  report('the addresses were changed on this member');
+  printProgress('the addresses were changed on this member');
 }
 
 /** Writes the edit file for the other members. It omits roles, which a member without a database copy does not know. */
@@ -119,7 +119,7 @@ async function writeForOthers({ dataDir }: StoppedMember, members: readonly Edit
   const command = `musterd cluster edit <${editFileName}`;
   const content = dump({ members: members.map(({ id, name, address }) => ({ id, name, address })) });
   await replaceFile(file, `# On every other member, with its daemon stopped: ${command}\n${content}`, 0o600);
-  report(`copy ${file} to every other member, and run this there before you start it: ${command}`);
+  printProgress(`copy ${file} to every other member, and run this there before you start it: ${command}`);
 }
 
 async function changeRoles(
@@ -145,6 +145,6 @@ async function changeRoles(
     address: addressOf.get(peer.name) ?? peer.address,
   });
   const { epoch, setAside } = await startNewClusterEpoch(member, edit);
-  report(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
-  if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
+  printProgress(`the cluster restarts from ${name}, in epoch ${epoch}; start its daemon now`);
+  if (setAside !== undefined) printProgress(`the previous database is saved in ${setAside}`);
 }

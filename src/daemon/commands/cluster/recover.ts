@@ -3,7 +3,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { createMemberContext, connectToPeer } from '../../../consensus/peer/peer-tls.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
-import { report } from '../../report.ts';
+import { printProgress } from '../../print-progress.ts';
 import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { startNewClusterEpoch } from './new-epoch.ts';
 import { requireRaftLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
@@ -27,8 +27,8 @@ export async function recoverFromQuorumLoss({ dataDir, yes }: ConfirmedFlags): P
       { operation: 'Recover', yes: yes === true },
     );
     const { epoch, setAside } = await startNewClusterEpoch(member, (peer) => peer);
-    report(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
-    if (setAside !== undefined) report(`the previous database is saved in ${setAside}`);
+    printProgress(`the cluster restarts from ${member.config.name}, in epoch ${epoch}; start its daemon now`);
+    if (setAside !== undefined) printProgress(`the previous database is saved in ${setAside}`);
   });
 }
 
@@ -49,7 +49,7 @@ export async function requireNoReachableMember(member: StoppedMember): Promise<v
         socket.destroy();
         return [`${peer.name} (${peer.address})`];
       } catch (error) {
-        report(`${peer.name} at ${peer.address} does not answer (${describeError(error)})`);
+        printProgress(`${peer.name} at ${peer.address} does not answer (${describeError(error)})`);
         return [];
       }
     }),

@@ -28,7 +28,7 @@ import {
   pinOfKey,
 } from '../../../membership/pki/keys.ts';
 import { findReleasePaths } from '../../run/paths.ts';
-import { report } from '../../report.ts';
+import { printProgress } from '../../print-progress.ts';
 import { openStore } from '../../backup/open-store.ts';
 import { removeMember, writeMember } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
@@ -56,7 +56,7 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   });
   if (label === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
-  report(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
+  printProgress(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
 }
 
 function checkAddress(address: string): void {
@@ -90,7 +90,7 @@ async function readArchive(
   const { directory, label, index } = await openBackup(
     place,
     flags,
-    { environment: process.env, report },
+    { environment: process.env, report: printProgress },
     signal,
   );
   return { archive: await buffer(directory.read(index.store, signal)), label };
@@ -113,7 +113,9 @@ async function restore(
   const certPem = await signMemberCertificate(authority, request, nowMs);
   const id = createNodeId();
   const self: Peer = { id, name, address, publicKeySha256: pinOf(publicKeyPem), failureDomain: 0 };
-  report(`restoring cluster ${manifest.clusterId} as of ${manifest.createdAt}, ${entries.length} entries`);
+  printProgress(
+    `restoring cluster ${manifest.clusterId} as of ${manifest.createdAt}, ${entries.length} entries`,
+  );
 
   const helperPath = findReleasePaths().helper;
   const draft = path.join(dataDir.root, 'dqlite.restoring');
@@ -149,10 +151,10 @@ async function restore(
     ...(listen === undefined ? {} : { listen }),
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
-  report(
+  printProgress(
     `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );
-  report(
+  printProgress(
     `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens`,
   );
 }

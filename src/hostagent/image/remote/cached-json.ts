@@ -1,6 +1,6 @@
 import { text as readText } from 'node:stream/consumers';
 import type { OutboundResponse } from '../../../base/net/outbound/send-request.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { openUrl, type HttpClientDeps } from './open-url.ts';
@@ -46,7 +46,7 @@ export function createCachedJson<T>(
     const { url, signal } = request;
     // Requests for one URL run one at a time, so that simultaneous launches download and parse a list only once.
     for (let other = running.get(url); other !== undefined; other = running.get(url))
-      await orAborted(other, signal);
+      await raceWithAbort(other, signal);
     const result = refresh(web, request).finally(() => running.delete(url));
     running.set(url, Promise.allSettled([result]));
     return result;

@@ -13,7 +13,7 @@ import { uidOf } from '../../agent-tools.ts';
 import type { DeviceProblem } from '../../device/driver.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../../instance/disk/open-disk.ts';
 import type { PickTools, PickInformers } from '../../instance/instance-tools.ts';
-import type { Pass } from '../../instance/pass.ts';
+import type { InstanceReconcileState } from '../../instance/reconcile-state.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
 import type { ImageTemplateStore } from './image-template-store.ts';
 import { TemplateError, type TemplateValue, type Variables } from './parse-expression.ts';
@@ -35,7 +35,7 @@ const longestWritingMs = 60_000;
  */
 export async function writeTemplates(
   { clock, driver, events, informers, templates }: TemplateDeps,
-  { stored, hostName, disk: record }: Pass,
+  { stored, hostName, disk: record }: InstanceReconcileState,
   signal: AbortSignal,
 ): Promise<DeviceProblem | undefined> {
   const {

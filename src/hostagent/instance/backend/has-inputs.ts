@@ -1,5 +1,5 @@
 import type { InputsSpec } from '../driver.ts';
 
-export function hasInputs({ env, envFrom, fileDirectories, seedInputs }: InputsSpec = {}): boolean {
+export function hasEnvOrFileInputs({ env, envFrom, fileDirectories, seedInputs }: InputsSpec = {}): boolean {
   return (env ?? envFrom ?? fileDirectories ?? seedInputs) !== undefined;
 }

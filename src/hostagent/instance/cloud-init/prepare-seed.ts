@@ -6,7 +6,7 @@ import { DiskWriteError, openDisk, type ContainerDisk } from '../disk/open-disk.
 import type { CloudSeed } from '../driver.ts';
 import { toRecordedInstance } from '../instance-records.ts';
 import type { PickTools } from '../instance-tools.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import { buildNetworkConfig, planSeed, seedFileNames } from './plan-seed.ts';
 
@@ -24,7 +24,11 @@ const maxSeedFileBytes = 1_024 ** 2;
 const timeoutMs = 60_000;
 
 /** Gives a disk that was just created its cloud-init instance ID. Must run before the disk starts or leaves this member. */
-export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+export async function assignCloudInitId(
+  deps: SeedDeps,
+  pass: InstanceReconcileState,
+  signal: AbortSignal,
+): Promise<void> {
   const { stored, hostName } = pass;
   const { newFrom, ...record } = pass.disk ?? {};
   if (newFrom === undefined || !('pool' in record)) return;
@@ -45,7 +49,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
 /** Returns the seed of a container that is about to start, or undefined if it gets none. See `planSeed`. */
 export async function prepareSeed(
   deps: SeedDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   { cloudInit, devices, guestData, olderSeed }: InstanceParts,
   signal: AbortSignal,
 ): Promise<CloudSeed | undefined> {
@@ -85,7 +89,7 @@ function limit({ clock }: SeedDeps, signal: AbortSignal): Deadline {
 
 function open(
   { driver }: SeedDeps,
-  { stored, hostName }: Pass,
+  { stored, hostName }: InstanceReconcileState,
   signal: AbortSignal,
 ): ContainerDisk | undefined {
   // The host never opens the file system of a VM, which gets its seed on a drive.
@@ -96,7 +100,7 @@ function open(
 /** A full disk must not keep the container from starting: it has to run to be cleaned up. */
 async function writeId(
   { events }: SeedDeps,
-  { stored }: Pass,
+  { stored }: InstanceReconcileState,
   disk: ContainerDisk | undefined,
   id: string,
 ): Promise<void> {

@@ -5,7 +5,7 @@ import type { RemoteSource } from '../../transfer/remote-source.ts';
 import { endTransfer, readOffer, receiverTagOf } from '../../transfer/volume-transfer.ts';
 
 /** Creates a volume from a snapshot on another member or in another pool. */
-export async function copyRemote(
+export async function copyFromRemoteSnapshot(
   { driver, pool }: LocatedPool,
   {
     volume,

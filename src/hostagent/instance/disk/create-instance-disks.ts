@@ -5,7 +5,7 @@ import type { Jobs, ReportProgress } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
 import type { StandbyBases } from '../../standby/standby-bases.ts';
 import type { PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
-import type { IdRangeAllocator } from '../../storage/id-book.ts';
+import type { IdRangeAllocator } from '../../storage/id-range-allocator.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
 import { explainMissingPool, listVolumesWithData, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
@@ -20,7 +20,7 @@ import {
 } from '../../transfer/volume-transfer.ts';
 import { ownerOfVolume } from '../names.ts';
 import { InstanceStartLock } from '../start/instance-start-lock.ts';
-import { copyRemote } from './copy-remote.ts';
+import { copyFromRemoteSnapshot } from './copy-remote.ts';
 import {
   creatingDiskMessage,
   type DiskOrigin,
@@ -245,7 +245,7 @@ export function createInstanceDisks({
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
             await withSpace(place, { ...shape, volume }, signal, () =>
-              copyRemote(place, { ...shape, volume, open: origin.open }, signal, report),
+              copyFromRemoteSnapshot(place, { ...shape, volume, open: origin.open }, signal, report),
             );
           return;
         }

@@ -8,7 +8,7 @@ import type { RestoreDeps } from './restore-disk.ts';
  * Returns the digest that an instance with `rebuildOnImageUpdate` must be rebuilt from, or undefined. A disk is
  * replaced only if it is known to come from another version of the image.
  */
-export function findUpdate(
+export function findImageUpdate(
   { rebuildOnImageUpdate, hold }: Instance['spec'],
   disk: Pick<DiskRecord, 'imageDigest' | 'isMade'> | undefined,
   { imageDigest, isProtectedFromDeletion }: Pick<InstanceParts, 'imageDigest' | 'isProtectedFromDeletion'>,
@@ -23,7 +23,7 @@ export function findUpdate(
  * Shuts the instance down gracefully before an automatic rebuild, unlike a manual one: the user did not choose the time, and
  * the instance's writes to volumes persist. Returns a progress message while waiting, and otherwise undefined.
  */
-export async function shutDownForUpdate(
+export async function shutDownForImageUpdate(
   {
     clock,
     driver,

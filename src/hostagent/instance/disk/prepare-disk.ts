@@ -24,9 +24,9 @@ import {
 } from '../instance-records.ts';
 import { decideRootDiskAction } from './decide-root-disk-action.ts';
 import { volumeName } from '../names.ts';
-import { findUpdate, shutDownForUpdate } from './follow-image.ts';
+import { findImageUpdate, shutDownForImageUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
-import type { BlockedResolution, InstanceParts, Resolution } from '../spec/resolve-instance.ts';
+import type { BlockedResolution, InstanceParts, InstanceResolution } from '../spec/resolve-instance.ts';
 import { findPendingRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import { explicitSizeOf, requiredVmSpaceOf, rootSizeOf } from './root-size.ts';
@@ -48,7 +48,7 @@ export type PreparedDisk =
   | { readonly kind: 'ready'; readonly rootfs: string; readonly disk: DiskRecord }
   /** The disk is being created. The end of the job requeues the instance. */
   | { readonly kind: 'preparing'; readonly progress: string; readonly isJustBegun?: boolean }
-  | Extract<Resolution, { kind: 'blocked' }>;
+  | Extract<InstanceResolution, { kind: 'blocked' }>;
 
 /** Finds an instance's root disk, or creates it if it never existed. The record is written before and after the creation. */
 export async function prepareDisk(
@@ -87,7 +87,9 @@ export async function prepareDisk(
     return { kind: 'blocked', reason: claimedReason, message: describeClaim(rival) };
   const isUpdated =
     findConflictingDiskClaim(stored) === undefined && (await isUpdateHere(deps, stored, known, parts));
-  const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
+  const stopping = isUpdated
+    ? await shutDownForImageUpdate(deps, stored, hostName, parts, signal)
+    : undefined;
   if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
   if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {
     return rebuildDisk(deps, { ...subject, known }, signal);
@@ -165,7 +167,7 @@ async function isUpdateHere(
   known: DiskRecord | undefined,
   parts: InstanceParts,
 ): Promise<boolean> {
-  const digest = findUpdate(stored.spec, known, parts);
+  const digest = findImageUpdate(stored.spec, known, parts);
   return digest !== undefined && (await disks.findImage(digest)) !== undefined;
 }
 
@@ -257,7 +259,7 @@ async function findOrigin(
   { metadata: { namespace = 'default' }, spec }: Instance,
   imageDigest: string | undefined,
   signal: AbortSignal,
-): Promise<Extract<Resolution, { kind: 'blocked' }> | FoundOrigin> {
+): Promise<Extract<InstanceResolution, { kind: 'blocked' }> | FoundOrigin> {
   const { disks, informers, memberName, records } = deps;
   if (spec.renamedFrom !== undefined) {
     return {

@@ -1,4 +1,4 @@
-import { explainSpecRestoreRefusal, hasVolumes } from '../../../api/capture/with-volumes.ts';
+import { explainSpecRestoreRefusal, includesVolumeSnapshots } from '../../../api/capture/with-volumes.ts';
 import type { Instance, InstanceRestore } from '../../../api/generated/instance.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -8,7 +8,7 @@ import { locateSnapshot, isSnapshotGone } from '../../snapshot/locate-snapshot.t
 import type { Trash } from '../../trash/trash.ts';
 import type { InstanceDriver, InstanceObservation } from '../driver.ts';
 import type { DiskRecord } from '../instance-records.ts';
-import type { Resolution } from '../spec/resolve-instance.ts';
+import type { InstanceResolution } from '../spec/resolve-instance.ts';
 import type { InstanceDisks } from './instance-disks.ts';
 import {
   mustReportOperationStarted,
@@ -59,7 +59,7 @@ export async function restoreDisk(
   { stored, hostName, volume, pool, sizeBytes, restore, forgetLimit, remember }: DiskRestoreRequest,
   signal: AbortSignal,
 ): Promise<
-  Extract<Resolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
+  Extract<InstanceResolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
 > {
   const { namespace = 'default', name } = stored.metadata;
   const snapshot = informers.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
@@ -68,7 +68,7 @@ export async function restoreDisk(
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
-  if (hasVolumes(snapshot) && findDiskReplacingOperation(stored) === undefined)
+  if (includesVolumeSnapshots(snapshot) && findDiskReplacingOperation(stored) === undefined)
     return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestoreRefusal(restore.snapshot) };
   const doing = `restoring snapshot ${restore.snapshot}`;
   if (

@@ -4,13 +4,13 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { findLiveTransferRequest } from '../../../api/link/live-transfer.ts';
 import type { PickTools } from '../instance-tools.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 import { findLivenessFailure, findRestartOperation, shouldBeRunning } from '../plan-with-restarts.ts';
 
 /** Sets `pass.livenessFailure` when this run has reached its failure threshold, and otherwise `pass.livenessRecheckMs`. */
 export function checkLiveness(
   { clock, liveness: probes }: PickTools<'clock' | 'liveness'>,
-  pass: Pass,
+  pass: InstanceReconcileState,
 ): void {
   const { hostName, observed, stored, world } = pass;
   const { isMachine = false, liveness } = expandWithExistingProfiles(stored, world.getProfile);
@@ -33,7 +33,7 @@ export function checkLiveness(
 }
 
 /** Whether the instance is running, and nothing is about to stop it. */
-function staysUp(pass: Pass): boolean {
+function staysUp(pass: InstanceReconcileState): boolean {
   const { observed, stored } = pass;
   if (observed?.state !== 'Running' || observed.stopRequestedAtMs !== undefined) return false;
   return (
@@ -43,7 +43,7 @@ function staysUp(pass: Pass): boolean {
 }
 
 /** A probe is not meaningful while an instance is frozen, moving or being set up. */
-function isSuspended({ observed, stored }: Pass): boolean {
+function isSuspended({ observed, stored }: InstanceReconcileState): boolean {
   const isFrozen = observed?.isFrozen === true || wantsFrozen(stored.spec);
   const isMoving = (stored.status?.move ?? findLiveTransferRequest(stored)) !== undefined;
   return isFrozen || isMoving || findCondition(stored.status, 'Ready')?.reason === 'CloudInitRunning';

@@ -1,6 +1,6 @@
 import type { Attachment, Attachments } from '../../device/driver.ts';
 import type { Command, CommandRunner } from '../../exec/command.ts';
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import { findDefaultDevicesAtPaths } from './default-devices.ts';
 import { isSocketWithin, listKeptMounts, listMountPoints } from './nested-attachments.ts';
 import { withPreservedMounts, plugCommand, unplugCommand, type HotplugPaths } from './plug-devices.ts';
@@ -30,7 +30,7 @@ export async function attachLive(
   const present = defaults.flatMap(listMountPoints);
   const replaced = findDefaultDevicesAtPaths(attachments).filter(({ target }) => present.includes(target));
   const lost: string[] = [];
-  await withRevert(async (revert) => {
+  await withUndoOnFailure(async (revert) => {
     for (const node of replaced) {
       await commands.run(unplugCommand(node, pid, places), signal);
       revert.add(async () => {

@@ -1,11 +1,11 @@
-import { withheldCapabilities } from '../../../api/instance/capabilities.ts';
+import { alwaysDroppedCapabilities } from '../../../api/instance/capabilities.ts';
 import type { Attachments, DeviceNodeAttachment } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { IdMap } from '../../id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { injectedFilesDirectory } from './application/network-script.ts';
-import type { Launch } from './application/plan-launch.ts';
+import type { LaunchConfig } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import { limitsToCgroupSettings } from '../../cgroup/limits-to-cgroup-settings.ts';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
@@ -35,7 +35,7 @@ export interface LxcConfigPaths {
   readonly kernel?: SysctlAndSeccompPaths;
   readonly remapped?: RemappedRoot | undefined;
   /** Set for a container without an init. */
-  readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
+  readonly launch?: Pick<LaunchConfig, 'stopSignal'> | undefined;
 }
 
 /** Returns a container's complete configuration file. It refers to no other configuration except the seccomp profile. */
@@ -56,7 +56,7 @@ export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: Lx
     ['lxc.mount.entry', 'mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0'],
     ...lxcfsEntries(places),
     // Most of these capabilities have no effect in a user namespace. Dropping them lets a program detect that up front.
-    ['lxc.cap.drop', withheldCapabilities.join(' ').toLowerCase()],
+    ['lxc.cap.drop', alwaysDroppedCapabilities.join(' ').toLowerCase()],
     ...seccompEntries(host, places),
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],

@@ -26,7 +26,7 @@ import type { InstanceHost } from '../instance-host.ts';
 import { LxcStateCache } from './lxc-state-cache.ts';
 import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
 import { updateInputFiles } from './input-files.ts';
-import { hasListener } from '../backend/has-listener.ts';
+import { hasTcpListener } from '../backend/has-listener.ts';
 import { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { watchContainers } from './watch-containers.ts';
 import { createLxcTools } from './lxc-tools.ts';
@@ -129,7 +129,7 @@ class LxcDriver implements InstanceDriver {
   }
 
   async isListening(name: string, port: number): Promise<boolean> {
-    return hasListener(await this.readTcpSockets(name), port);
+    return hasTcpListener(await this.readTcpSockets(name), port);
   }
 
   async readTcpSockets(name: string): Promise<string> {

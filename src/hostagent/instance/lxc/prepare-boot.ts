@@ -17,8 +17,8 @@ import type { InstanceHost } from '../instance-host.ts';
 import type { Confinement } from './apparmor/confinement.ts';
 import { restrictsMounts } from './apparmor/profiles.ts';
 import { generatorEnvironment, writeSystemdGenerator } from './apparmor/systemd-generator.ts';
-import type { Launch } from './application/plan-launch.ts';
-import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
+import type { LaunchConfig } from './application/plan-launch.ts';
+import { findLaunchConfig, writeLauncherFiles } from './application/prepare-launch.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findDisk } from './find-disk.ts';
 import { prepareGuestSocket } from './guest-socket/guest-files.ts';
@@ -63,7 +63,7 @@ export async function prepareBoot(
   const [kernel, remapped, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
     prepareSysctlsAndSeccomp(directory, spec, host),
     spec.hostIds === undefined || isStoredAsInside ? undefined : prepareRemappedRoot(directory, spec, ids),
-    findLaunch(commands, spec, signal),
+    findLaunchConfig(commands, spec, signal),
     isLxcfsRunning(lxcfsDirectory, (program, args, timeoutMs) =>
       commands.run({ program, args, timeoutMs }, signal),
     ),
@@ -105,7 +105,7 @@ export async function prepareBoot(
 
 interface BootFiles extends Pick<LxcConfigPaths, 'attachments' | 'ids'> {
   readonly seed: CloudSeed | undefined;
-  readonly launch: Launch | undefined;
+  readonly launch: LaunchConfig | undefined;
 }
 
 /** Writes the files that can have values of Secrets, on the tmpfs if the container has inputs, and returns their mounts. */
@@ -129,7 +129,7 @@ async function writeBootFiles(
   return {
     ...(await writeCloudSeed(home, seed, root)),
     ...(spec.hasGuestSocket && (await prepareGuestSocket(directory, home, seed ?? {}, root))),
-    ...(launch && (await prepareLaunch(home, { ...launch, environment }, spec, root))),
+    ...(launch && (await writeLauncherFiles(home, { ...launch, environment }, spec, root))),
     ...(inputs && (await prepareInputFiles(store, inputs, mounts, launch === undefined && !hasRun))),
   };
 }

@@ -11,7 +11,7 @@ import { portUndoCommand } from '../../network/port-script.ts';
 import type { RuntimeSpec, InstanceRun } from '../driver.ts';
 import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import { listDefaultDevices } from './default-devices.ts';
-import { findExitedDeviceHelpers } from './ended-proxies.ts';
+import { findExitedDeviceHelpers } from './device-helpers.ts';
 import { attachLive, detachLive, type LiveContainer } from './live-attachments.ts';
 import { findDisk } from './find-disk.ts';
 import { deviceCgroupRule } from './lxc-config.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import type { ProcessWatch } from '../../exec/process-watch.ts';
-import { listDeviceHelpers } from './ended-proxies.ts';
+import { listDeviceHelperProcesses } from './device-helpers.ts';
 import type { LxcState } from './lxc-state.ts';
 import type { LxcStateCache } from './lxc-state-cache.ts';
 
@@ -30,7 +30,7 @@ export function watchContainers(
     const isEndExpected = stopRequestedAtMs !== undefined && monitor !== undefined;
     processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : report, onAddress: report });
     if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: report });
-    for (const { pid } of await listDeviceHelpers(start?.attachments ?? {}, join(directory, name)))
+    for (const { pid } of await listDeviceHelperProcesses(start?.attachments ?? {}, join(directory, name)))
       if (pid > 0) processes.watch(pid, { onEnd: () => void clock.after(proxyPauseMs, report) });
   }
 

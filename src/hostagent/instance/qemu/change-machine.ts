@@ -5,12 +5,12 @@ import { roundRawBytes } from '../../storage/raw/raw-device.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { DiskRate, InstanceLimits, RuntimeSpec } from '../driver.ts';
 import { sizeOf } from './machine-shape.ts';
-import type { Monitor } from './monitor.ts';
+import type { QmpMonitor } from './monitor.ts';
 import { buildMemoryBackend } from './hardware/memory.ts';
 
 /** Grows the disk, CPUs and memory. Each step queries QEMU first, so an interrupted change can simply be repeated. */
 export async function growMachine(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   { limits, machine }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<void> {
@@ -21,7 +21,7 @@ export async function growMachine(
 }
 
 /** Returns the VM's actual size, which shows how far `growMachine` got. */
-export async function readSize(monitor: Monitor, signal: AbortSignal): Promise<InstanceLimits> {
+export async function readSize(monitor: QmpMonitor, signal: AbortSignal): Promise<InstanceLimits> {
   return {
     cpuCount: (await monitor.list('query-cpus-fast', {}, signal)).length,
     memoryBytes: (await readMemory(monitor, signal)).allBytes,
@@ -30,7 +30,7 @@ export async function readSize(monitor: Monitor, signal: AbortSignal): Promise<I
 }
 
 async function readMemory(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   signal: AbortSignal,
 ): Promise<Record<'addedBytes' | 'allBytes', number>> {
   const { 'base-memory': base, 'plugged-memory': added = 0 } = await monitor.read(
@@ -45,7 +45,7 @@ async function readMemory(
 }
 
 export async function throttleDisk(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   { diskRead, diskWrite }: InstanceLimits,
   signal: AbortSignal,
 ): Promise<void> {
@@ -60,7 +60,7 @@ export async function throttleDisk(
   await monitor.ask('block_set_io_throttle', { device: 'root', ...bytes, ...operations }, signal);
 }
 
-async function addCpus(monitor: Monitor, count: number, signal: AbortSignal): Promise<void> {
+async function addCpus(monitor: QmpMonitor, count: number, signal: AbortSignal): Promise<void> {
   const places = (await monitor.list('query-hotpluggable-cpus', {}, signal)).toReversed().slice(0, count);
   for (const { type, props, 'qom-path': taken } of places) {
     if (taken === undefined && isJsonObject(props))
@@ -69,7 +69,7 @@ async function addCpus(monitor: Monitor, count: number, signal: AbortSignal): Pr
 }
 
 async function addMemory(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   machine: RuntimeSpec['machine'],
   bytes: number,
   signal: AbortSignal,
@@ -89,7 +89,7 @@ async function addMemory(
   await monitor.ask('device_add', { driver: 'pc-dimm', memdev: id }, signal);
 }
 
-export async function readDiskBytes(monitor: Monitor, signal: AbortSignal): Promise<number> {
+export async function readDiskBytes(monitor: QmpMonitor, signal: AbortSignal): Promise<number> {
   const { inserted } =
     (await monitor.list('query-block', {}, signal)).find(({ device }) => device === 'root') ?? {};
   return isJsonObject(inserted) && isJsonObject(inserted['image'])
@@ -97,7 +97,7 @@ export async function readDiskBytes(monitor: Monitor, signal: AbortSignal): Prom
     : NaN;
 }
 
-async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): Promise<void> {
+async function growDisk(monitor: QmpMonitor, bytes: number, signal: AbortSignal): Promise<void> {
   const present = await readDiskBytes(monitor, signal);
   const size = Math.ceil(bytes / mebibyte) * mebibyte;
   if (size > present) await monitor.ask('block_resize', { device: 'root', size }, signal);
@@ -116,7 +116,7 @@ export function ignoreAlreadyRemoved(error: unknown): void {
 }
 
 export async function hasQomChild(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   path: string,
   id: string,
   signal: AbortSignal,

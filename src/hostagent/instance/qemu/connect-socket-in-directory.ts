@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { open, rm } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { hostErrorFrom } from '../../exec/host-error.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 
 /** Connects to a socket through a directory descriptor, because the full path may exceed the limit for socket paths. */
 export async function connectSocketInDirectory(directory: string, name: string): Promise<Socket> {
@@ -35,7 +35,7 @@ export async function acceptSocketInDirectory(
   try {
     await once(server, 'listening');
     await bring();
-    return await orAborted(accepted, signal);
+    return await raceWithAbort(accepted, signal);
   } finally {
     server.close();
   }

@@ -14,13 +14,13 @@ export function stagingJailDirectoryOf({ home }: Pick<MachineTools, 'home'>): st
 }
 
 /** Returns the directory in which the VM keeps its UEFI variables, its TPM state and its saved memory. */
-export async function findJail(
+export async function findJailDirectory(
   tools: MachineTools,
   { rootfs }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<Jail> {
   if (!existsSync(stagingJailDirectoryOf(tools))) return findVolumeJail(tools, rootfs, signal);
-  const ids = await readIds(tools, rootfs, signal);
+  const ids = await readVolumeOwnerIds(tools, rootfs, signal);
   return { directory: stagingJailDirectoryOf(tools), ids, storedAs: ids.base };
 }
 
@@ -35,7 +35,11 @@ export async function findVolumeJail(
 }
 
 /** The owner of the volume's directory is a user that no other instance has. */
-export async function readIds(tools: MachineTools, rootfs: string, signal: AbortSignal): Promise<IdMap> {
+export async function readVolumeOwnerIds(
+  tools: MachineTools,
+  rootfs: string,
+  signal: AbortSignal,
+): Promise<IdMap> {
   const [owner = 0] = await readOwners(tools, [dirname(rootfs)], signal);
   return idMapFromOwner(tools.host.idMap, owner);
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { asObject } from '../../../base/json-object.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { MachineStart } from './machine-state.ts';
-import type { Monitor } from './monitor.ts';
+import type { QmpMonitor } from './monitor.ts';
 
 /** Firmware needs seconds to reach the disks, even under emulation on a busy host. */
 const firmwareMs = 180_000;
@@ -11,10 +11,10 @@ const answerMs = 1_000;
 /** Detects a VM whose firmware hangs. That prints nothing, and QEMU reports such a VM as running. */
 export class FirmwareWatch {
   readonly #clock: Clock;
-  readonly #monitor: Pick<Monitor, 'ask'>;
+  readonly #monitor: Pick<QmpMonitor, 'ask'>;
   #watched: { readonly atMs: number; sinceMs: number; state: 'booted' | 'hung' | 'unknown' } | undefined;
 
-  constructor(clock: Clock, monitor: Pick<Monitor, 'ask'>) {
+  constructor(clock: Clock, monitor: Pick<QmpMonitor, 'ask'>) {
     this.#clock = clock;
     this.#monitor = monitor;
   }

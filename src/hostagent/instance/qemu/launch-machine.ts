@@ -16,7 +16,7 @@ import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
 import { findVmUnsupportedReason } from './find-accelerator.ts';
-import { findJail } from './find-jail.ts';
+import { findJailDirectory } from './find-jail.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
 import { writeConfigDrive, agentProgram, buildAgentScripts, writeIso } from './guest/write-config-drive.ts';
 import { firmwareOf } from './hardware/board.ts';
@@ -27,7 +27,7 @@ import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import type { VmHardwareLayout } from './migration/layout.ts';
-import { describeLaunch } from './qemu-args.ts';
+import { buildQemuLaunch } from './qemu-args.ts';
 import { findRootDrive, listRootDriveOptions } from './root-drive.ts';
 
 const longestComplaint = 1_000;
@@ -71,7 +71,7 @@ export async function launchMachine(
   const lack = findVmUnsupportedReason();
   if (lack !== undefined)
     throw new HostError('NotSupported', `starting virtual machine ${spec.name}: ${lack}`);
-  const jail = await findJail(tools, spec, signal);
+  const jail = await findJailDirectory(tools, spec, signal);
   const { template, variables } = firmwareOf(spec);
   const leastBytes = resumed === undefined && spec.limits.diskBytes === undefined ? vmDefaults.diskBytes : 0;
   await commands.run(
@@ -93,7 +93,7 @@ export async function launchMachine(
   ];
   const { platform, cpuOption } = await choosePlatform(tools, spec, resumed, signal);
   const rootDrive = await findRootDrive(commands, spec.rootfs, signal);
-  const { options, words } = describeLaunch(spec, slots, platform.accelerator, {
+  const { options, words } = buildQemuLaunch(spec, slots, platform.accelerator, {
     cpuOption,
     hotplugMib: platform.hotplugMib,
     addedMib: resumed?.addedMib,

@@ -3,7 +3,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
-import type { Monitor } from './monitor.ts';
+import type { QmpMonitor } from './monitor.ts';
 import type { Accelerator } from './cpu/cpu-model.ts';
 
 export interface QemuDriverDeps {
@@ -26,5 +26,5 @@ export interface QemuDriverDeps {
 export interface MachineTools extends QemuDriverDeps {
   /** The root-only directory of its sockets, logs and state. */
   readonly home: string;
-  readonly monitor: Monitor;
+  readonly monitor: QmpMonitor;
 }

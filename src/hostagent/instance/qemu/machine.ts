@@ -30,7 +30,7 @@ import {
   type MachineState,
 } from './machine-state.ts';
 import type { MachineTools, QemuDriverDeps } from './machine-tools.ts';
-import { Monitor } from './monitor.ts';
+import { QmpMonitor } from './monitor.ts';
 import { VmPauseController } from './pauses.ts';
 import { connectTap, plugNic, toggleLink, unplugNic } from './devices/plug-nic.ts';
 import { connectQemuAgent, QemuAgent } from './guest/qemu-agent.ts';
@@ -44,7 +44,7 @@ import {
 import { OutgoingMigration } from './migration/departure.ts';
 import { abortSending } from './migration/mirror.ts';
 import { hasStagedState, removeStagedState, commitStagedState } from './migration/staged-state.ts';
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import { GuestFiles } from './guest/guest-files.ts';
 import { GuestMounts } from './guest/guest-mounts.ts';
 import {
@@ -79,7 +79,7 @@ export class Machine {
   constructor(deps: QemuDriverDeps, name: string) {
     const home = join(deps.directory, name);
     this.#name = name;
-    this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
+    this.tools = { ...deps, home, monitor: new QmpMonitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
     this.departure = new OutgoingMigration(this.tools);
     this.inputs = new SecretFilesTmpfs(home);
@@ -274,7 +274,7 @@ export class Machine {
       ...state,
       start: await launchMachine(this.tools, state, signal),
     };
-    await withRevert(async (revert) => {
+    await withUndoOnFailure(async (revert) => {
       revert.add(() => killVm(this.tools, signal));
       await plugHostDevicesAtStart(this.tools, run.start, signal);
       for (const nic of nicsOf(run.spec)) await connectTap(this.tools, nic, signal);

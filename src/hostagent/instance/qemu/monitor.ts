@@ -4,7 +4,7 @@ import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { oneAtATime } from '../../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -18,7 +18,7 @@ const maxBytes = 256 * 1024;
 const longestComplaint = 500;
 
 /** A QMP client. Each command uses its own connection, so no state has to be restored after musterd restarts. */
-export class Monitor {
+export class QmpMonitor {
   readonly #clock: Clock;
   readonly #commands: CommandRunner;
   readonly #home: string;
@@ -102,7 +102,7 @@ export class Monitor {
 
   /** QEMU serves one connection at a time, and has a very short backlog. */
   #serially(work: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
-    return orAborted(this.#inOrder(work), signal);
+    return raceWithAbort(this.#inOrder(work), signal);
   }
 
   async #exchange(execute: string, args: object, signal: AbortSignal): Promise<unknown> {

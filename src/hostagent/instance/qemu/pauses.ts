@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { oneAtATime } from '../../../base/keyed-mutex.ts';
 import type { InstanceObservation } from '../driver.ts';
-import type { Monitor } from './monitor.ts';
+import type { QmpMonitor } from './monitor.ts';
 
 const statusMs = 1_000;
 // QEMU cannot resume from these states.
@@ -22,7 +22,7 @@ interface Pausable {
  */
 export class VmPauseController {
   readonly #clock: Clock;
-  readonly #monitor: Monitor;
+  readonly #monitor: QmpMonitor;
   readonly #machine: Pausable;
   readonly #serially = oneAtATime();
   /** The last observed state or, during copies, the state to restore after them. */
@@ -31,7 +31,7 @@ export class VmPauseController {
   #stillSinceMs = 0;
   #stillBeforeMs = 0;
 
-  constructor(clock: Clock, monitor: Monitor, machine: Pausable) {
+  constructor(clock: Clock, monitor: QmpMonitor, machine: Pausable) {
     this.#clock = clock;
     this.#monitor = monitor;
     this.#machine = machine;

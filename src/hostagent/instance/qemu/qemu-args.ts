@@ -19,7 +19,7 @@ import { buildRootDriveConfig, type RootDrive } from './root-drive.ts';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 
-/** The file descriptors that muster-vm passes to QEMU, given the options of `describeLaunch`. */
+/** The file descriptors that muster-vm passes to QEMU, given the options of `buildQemuLaunch`. */
 const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104, firstTap: 105 } as const;
 
 export interface QemuLaunch {
@@ -40,7 +40,7 @@ export interface LaunchSettings extends MemorySettings, RootDrive {
  * Returns the command line of a VM that starts paused. Paths are relative to its jail. It contains no free text
  * from a tenant.
  */
-export function describeLaunch(
+export function buildQemuLaunch(
   spec: RuntimeSpec,
   slots: NicPciSlots,
   accelerator: Accelerator,

@@ -34,7 +34,7 @@ import { resolveNode } from '../../device/node.ts';
 import { resolveProxy } from '../../device/proxy.ts';
 import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
 import { listHostBoundDevices } from '../backend/memory-ties.ts';
-import { hasInputs } from '../backend/has-inputs.ts';
+import { hasEnvOrFileInputs } from '../backend/has-inputs.ts';
 import { describeInputs } from '../inputs/describe-inputs.ts';
 import { readLimits } from './read-limits.ts';
 import type { GuestData, InputsSpec, InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
@@ -71,7 +71,8 @@ export interface InstanceReferenceLookup {
   readonly hostAccess: HostAccess;
 }
 
-export type Resolution = { readonly kind: 'resolved'; readonly parts: InstanceParts } | BlockedResolution;
+export type InstanceResolution =
+  { readonly kind: 'resolved'; readonly parts: InstanceParts } | BlockedResolution;
 
 /** The instance cannot proceed until another object changes. */
 export interface BlockedResolution {
@@ -117,7 +118,7 @@ export interface InstanceParts {
 const savingGraceMs = 3_600_000;
 const environmentPrefix = 'environment.';
 
-export function resolveInstance(instance: Instance, world: InstanceReferenceLookup): Resolution {
+export function resolveInstance(instance: Instance, world: InstanceReferenceLookup): InstanceResolution {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') {
     return blocked('ProfileNotFound', `profile "${expansion.profiles.join('", "')}" does not exist`);
@@ -162,7 +163,7 @@ export function resolveInstance(instance: Instance, world: InstanceReferenceLook
     isPrivileged: expanded.security.privileged ?? false,
     ...(expanded.security.idmapSize === undefined ? {} : { idCount: expanded.security.idmapSize }),
     ...resolveSeed(instance, expanded),
-    ...(hasInputs(inputs) && { inputs }),
+    ...(hasEnvOrFileInputs(inputs) && { inputs }),
     ...(Object.keys(kernel).length > 0 && { kernel }),
     ...(guestData && { guestData }),
     readiness: expanded.readiness,

@@ -10,7 +10,7 @@ import { isAutostartOverridden, shouldRun } from '../../../api/instance/should-r
 import { mustStayStopped } from '../../../api/placement/evacuation.ts';
 
 /** The status fields for `boot.autostart`, `boot.restartPolicy` and `ephemeral`. An undefined field is removed. */
-export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
+export type LifecycleStatus = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
 
 export interface LifecycleFacts {
   readonly settings: Pick<ExpandedInstance, 'boot' | 'security'>;
@@ -34,7 +34,7 @@ export interface ExitFacts {
 }
 
 /** Idempotent: deciding again after the result is applied gives the same result, so a lost status write is harmless. */
-export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Lifecycle {
+export function decideLifecycle(instance: Instance, facts: LifecycleFacts): LifecycleStatus {
   const { spec, status: { epoch = 0, heldForShutdown, hostBoot } = {} } = instance;
   const { bootId, settings } = facts;
   // As in LXD, a reboot of the host does not trigger `boot.autostart` or end an ephemeral instance while an evacuation or a
@@ -61,7 +61,7 @@ function decideAutostart(
   instance: Instance,
   { bootId, settings: { boot, security }, state }: LifecycleFacts,
   hasRebooted: boolean,
-): Lifecycle['autostart'] {
+): LifecycleStatus['autostart'] {
   const running = boot.autostart;
   const isPossible = running === true ? security.protectedFromStart !== true : state !== 'Running';
   const earlier = isAutostartOverridden(instance) ? undefined : instance.status?.autostart;
@@ -73,7 +73,7 @@ function decideEphemeral(
   instance: Instance,
   { settings, state }: LifecycleFacts,
   { hasRebooted, isKeptStopped }: { readonly hasRebooted: boolean; readonly isKeptStopped: boolean },
-): Lifecycle['ephemeral'] {
+): LifecycleStatus['ephemeral'] {
   const before = instance.status?.ephemeral;
   if (instance.spec.ephemeral !== true || settings.security.protectedFromDeletion === true) return undefined;
   if (before === 'Ended' || state === 'Changing') return before;

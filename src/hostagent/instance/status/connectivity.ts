@@ -7,7 +7,7 @@ import type { ResolvedNic } from '../../device/driver.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
 import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
 import type { InstanceAddress, InstanceObservation } from '../driver.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 
 export interface NetworkFacts {
   readonly observed: InstanceObservation | undefined;
@@ -25,7 +25,7 @@ export function readNics({
   resolution,
   stored,
   world,
-}: Pass): Pick<NetworkFacts, 'isDetached' | 'nics'> {
+}: InstanceReconcileState): Pick<NetworkFacts, 'isDetached' | 'nics'> {
   if (resolution.kind === 'resolved')
     return { nics: resolution.parts.devices.filter((device) => device.type === 'nic') };
   const plugged = (observed?.runsWith?.devices ?? []).filter((device) => device.type === 'nic');

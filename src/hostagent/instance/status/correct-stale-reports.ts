@@ -7,7 +7,7 @@ import { defaultNamespace } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { commitDraft, setAgentCondition, type AgentTools } from '../../agent-tools.ts';
 import type { InstanceDriver } from '../driver.ts';
 import { instanceHostName } from '../names.ts';
@@ -55,7 +55,7 @@ async function isDown(
   using deadline = createDeadline(clock, observeMs, 'observing it', parent);
   const { signal } = deadline;
   try {
-    const observed = await orAborted(driver.observe(instanceHostName(namespace, name), signal), signal);
+    const observed = await raceWithAbort(driver.observe(instanceHostName(namespace, name), signal), signal);
     return observed === undefined || observed.state === 'Stopped';
   } catch (error) {
     // A booting host can be too busy to respond. The start time is only a fallback, because the clock may have

@@ -3,7 +3,7 @@ import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { expandWithExistingProfiles } from '../../../api/instance/expand-instance.ts';
 import { servingCondition } from '../../../api/report-condition.ts';
 import type { PickTools } from '../instance-tools.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 import type { InstanceFacts } from './instance-status.ts';
 import type { ReadinessProbeRequest, ReadyProbes } from './ready-probes.ts';
 
@@ -36,7 +36,7 @@ const defaultSeed: ReadinessProbeRequest = { ...cloudInit, command: ['sh', '-c',
 /** Returns the first failing readiness check of a running instance: cloud-init's result, then the port, then the command. */
 export async function findFailingReadinessCheck(
   { driver, readyProbes }: ReadinessCheckDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   hasAddresses: boolean,
 ): Promise<InstanceFacts['unready']> {
   const { hostName, observed, resolution } = pass;
@@ -76,7 +76,10 @@ export async function findFailingReadinessCheck(
   };
 }
 
-function chooseQuestion({ observed }: Pass, hasAddresses: boolean): ReadinessProbeRequest | undefined {
+function chooseQuestion(
+  { observed }: InstanceReconcileState,
+  hasAddresses: boolean,
+): ReadinessProbeRequest | undefined {
   if (observed?.runsWith?.seedInputs !== undefined) return requiredCloudInit;
   if (observed?.runsWith?.cloudInit !== undefined) return cloudInit;
   // cloud-init starts before the network, so only once there are addresses does its absence mean that it will not run.
@@ -93,7 +96,7 @@ function describeCloudInit(exitCode: number | undefined): InstanceFacts['unready
 }
 
 /** A restarted musterd has no probe results yet. Until it does, the status for the same start and generation still applies. */
-function wasReady({ observed, stored: { metadata, status } }: Pass): boolean {
+function wasReady({ observed, stored: { metadata, status } }: InstanceReconcileState): boolean {
   const said = findCondition(status, servingCondition) ?? findCondition(status, 'Ready');
   const isSameStart = status?.startedAt === formatTimestamp(observed?.startedAtMs ?? 0);
   const hasPassed = said?.reason === servingCondition || said?.reason === 'Ready';

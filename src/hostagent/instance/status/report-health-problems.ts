@@ -5,12 +5,12 @@ import { servingCondition } from '../../../api/report-condition.ts';
 import { setAgentCondition } from '../../agent-tools.ts';
 import type { PickTools } from '../instance-tools.ts';
 import { hostNameOf } from '../names.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 
 /** Sets `Degraded`, which is absent while the instance has no trouble. */
 export function reportHealthProblems(
   { clock, health }: PickTools<'clock' | 'health'>,
-  pass: Pass,
+  pass: InstanceReconcileState,
   draft: Instance,
 ): void {
   const status = (draft.status ??= {});

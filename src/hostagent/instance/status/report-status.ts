@@ -21,9 +21,9 @@ import { awaitingDiskReleaseMessage } from '../../move/joined-disks.ts';
 import { describeRawDisk } from '../../storage/raw/raw-device.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { PickTools } from '../instance-tools.ts';
-import type { Pass } from '../pass.ts';
+import type { InstanceReconcileState } from '../reconcile-state.ts';
 import { withLifecycle, describeWait, shouldBeRunning, type PlanDeps } from '../plan-with-restarts.ts';
-import type { Resolution } from '../spec/resolve-instance.ts';
+import type { InstanceResolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from './commit-report.ts';
 import { missingAddresses, readNics } from './connectivity.ts';
@@ -53,7 +53,7 @@ const firstProgressMs = 300;
 /** Writes the result of a pass to the status, and returns the delay until the next reconcile. */
 export async function reportStatus(
   deps: ReportStatusDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   failure: unknown,
   signal: AbortSignal,
 ): Promise<number> {
@@ -136,7 +136,7 @@ export async function reportStatus(
 /** Returns whether the status has just got a new failure, which the next pass acts on. */
 function recordLivenessFailure(
   { events }: ReportStatusDeps,
-  { livenessFailure: failure, stored }: Pass,
+  { livenessFailure: failure, stored }: InstanceReconcileState,
 ): boolean {
   if (failure === undefined || stored.status?.livenessFailure?.startedAt !== failure.startedAt) return false;
   events.record(stored, 'Warning', 'Unhealthy', `${failure.message}; restarting it`);
@@ -150,7 +150,7 @@ function recordStop({ events }: ReportStatusDeps, before: Instance, state: strin
 
 async function gatherFacts(
   deps: ReportStatusDeps,
-  pass: Pass,
+  pass: InstanceReconcileState,
   failure: string | undefined,
   signal: AbortSignal,
 ): Promise<InstanceFacts> {
@@ -177,7 +177,7 @@ function isTold({ status }: Instance, message: string): boolean {
 
 function recheckAfter(
   facts: InstanceFacts,
-  { plan, progress, resolution, stored }: Pass,
+  { plan, progress, resolution, stored }: InstanceReconcileState,
   nowMs: number,
 ): number {
   if (plan.wait !== undefined) return plan.wait.ms;
@@ -195,7 +195,7 @@ const reasonsForPeople: ReadonlySet<string> = new Set([
   ...['AddressOutside', 'ImageRequirementNotMet', 'InvalidProxy', 'NotServed', 'WrongContentType'],
 ]);
 
-function describePrepared(pass: Pass, failure: string | undefined): ConditionText {
+function describePrepared(pass: InstanceReconcileState, failure: string | undefined): ConditionText {
   const { resolution, observed, progress, stored, disk } = pass;
   if (resolution.kind === 'blocked') return describeBlocked(resolution, observed, stored);
   if (progress !== undefined) return { status: 'False', reason: 'Preparing', message: progress };
@@ -213,7 +213,7 @@ function describePrepared(pass: Pass, failure: string | undefined): ConditionTex
 }
 
 function describeBlocked(
-  { reason, message }: Extract<Resolution, { kind: 'blocked' }>,
+  { reason, message }: Extract<InstanceResolution, { kind: 'blocked' }>,
   observed: InstanceObservation | undefined,
   stored: Instance,
 ): ConditionText {
@@ -227,7 +227,7 @@ function describeBlocked(
 }
 
 /** A missing Secret or ConfigMap blocks only the next start. */
-function describeStaleInputs({ inputs, observed }: Pass): ConditionText | undefined {
+function describeStaleInputs({ inputs, observed }: InstanceReconcileState): ConditionText | undefined {
   if (inputs?.problem === undefined || observed?.state !== 'Running') return undefined;
   const { reason, message } = inputs.problem;
   return {
@@ -259,7 +259,7 @@ function describePool(actual: string | undefined, named: string, wanted = named)
 /** Returns `status.assignedAddresses`. They come from the host's records, because a guest can claim any address. */
 async function readAssignedAddresses(
   nicDriver: Pick<NicDriver, 'listAssigned'>,
-  { resolution, stored }: Pick<Pass, 'resolution' | 'stored'>,
+  { resolution, stored }: Pick<InstanceReconcileState, 'resolution' | 'stored'>,
   nowMs: number,
 ): Promise<InstanceStatusAssignedAddress[] | undefined> {
   const known = stored.status?.assignedAddresses;

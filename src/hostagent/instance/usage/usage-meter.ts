@@ -4,7 +4,7 @@ import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { parseNumberAfterKey, parseInterfaces } from '../../cgroup/read-usage.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceUsage } from '../driver.ts';
@@ -96,7 +96,7 @@ export class UsageMeter {
     const names = await this.#driver.list(signal);
     // An instance that exits meanwhile, or hangs, is omitted.
     const found = await Promise.all(
-      names.map((hostName) => orAborted(this.#lookAt(hostName, signal), signal).catch(() => undefined)),
+      names.map((hostName) => raceWithAbort(this.#lookAt(hostName, signal), signal).catch(() => undefined)),
     );
     const running = found.filter((one) => one !== undefined);
     return {

@@ -30,7 +30,7 @@ import {
 } from '../port-rules.ts';
 import { loadRules, dropTable } from '../nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
-import { AddressBook, type NicAddresses } from './address-book.ts';
+import { AddressAllocator, type NicAddresses } from './address-allocator.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsDirectory } from './dnsmasq-config.ts';
 import { createDnsmasqProcess, type DnsmasqProcess } from './dnsmasq-process.ts';
@@ -60,7 +60,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
   const ports = createPortGuard(commands, deps.portsDirectory);
   const routing = new PortRoutes(commands, deps.portsDirectory);
-  const books = new Map<string, () => Promise<AddressBook>>();
+  const books = new Map<string, () => Promise<AddressAllocator>>();
   const services = new Map<string, DnsmasqProcess>();
   const turns = new KeyedMutex();
   const secured = new Set<string>();
@@ -71,8 +71,8 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     services.set(name, dnsmasq);
     const policies = keptPolicies.get(name) ?? new BridgePolicies(commands, directory);
     keptPolicies.set(name, policies);
-    const openBook = (): Promise<AddressBook> => {
-      const open = books.get(name) ?? readOnce(async () => new AddressBook(await dnsmasq.readSeats()));
+    const openBook = (): Promise<AddressAllocator> => {
+      const open = books.get(name) ?? readOnce(async () => new AddressAllocator(await dnsmasq.readSeats()));
       books.set(name, open);
       return open();
     };
@@ -140,7 +140,7 @@ interface BridgeTools {
   readonly ports: PortGuard;
   readonly routing: PortRoutes;
   /** There is one address book per network, so that concurrent callers see each other's assignments. */
-  readonly openBook: () => Promise<AddressBook>;
+  readonly openBook: () => Promise<AddressAllocator>;
   readonly closeBook: () => void;
 }
 

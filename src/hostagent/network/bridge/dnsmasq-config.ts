@@ -2,7 +2,7 @@ import ipaddr from 'ipaddr.js';
 import { formatIpv4, allocatableRanges } from '../../../base/net/ipv4-ranges.ts';
 import { canonicalSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec } from '../driver.ts';
-import type { NicAddresses } from './address-book.ts';
+import type { NicAddresses } from './address-allocator.ts';
 
 export const leasesFile = 'dnsmasq.leases';
 export const pidFile = 'dnsmasq.pid';

@@ -10,7 +10,7 @@ import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
 import { findService, stopService, type Service } from '../../exec/service.ts';
 import type { RenderedText } from '../driver.ts';
-import { addressesOf, type Leases, type NicAddresses } from './address-book.ts';
+import { addressesOf, type Leases, type NicAddresses } from './address-allocator.ts';
 import {
   buildDomainLines,
   buildHostLine,

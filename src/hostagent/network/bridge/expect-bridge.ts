@@ -1,7 +1,7 @@
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import { canonicalSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import {
-  type Expectation,
+  type HostExpectation,
   type ExpectationGroup,
   expectLink,
   expectMtu,
@@ -27,7 +27,7 @@ interface FdbEntry {
 /** Returns what a bridge and its tunnels look like in the kernel. The network's reconcile recreates an interface. */
 export function expectBridge(network: NetworkSpec): readonly ExpectationGroup[] {
   const { interface: name, ipv4, ipv6, tunnel } = network;
-  const settings: Expectation = {
+  const settings: HostExpectation = {
     what: `the settings and addresses of ${name}`,
     link: name,
     async isMet(state) {
@@ -60,7 +60,7 @@ export function expectBridge(network: NetworkSpec): readonly ExpectationGroup[] 
   ];
 }
 
-function expectSubnetRoute(link: string, { address, nodeAddress }: SubnetSpec): Expectation {
+function expectSubnetRoute(link: string, { address, nodeAddress }: SubnetSpec): HostExpectation {
   const flags = address.includes(':') ? 'metric 256' : `scope link src ${nodeAddress ?? hostOfCidr(address)}`;
   return expectRoute({ subnet: canonicalSubnet(address), link, protocol: 'kernel', flags });
 }
@@ -103,7 +103,7 @@ function expectTunnels(network: NetworkSpec, tunnel: TunnelSpec): readonly Expec
   });
 }
 
-function expectPeers(name: string, remotes: readonly string[], fix: string): Expectation {
+function expectPeers(name: string, remotes: readonly string[], fix: string): HostExpectation {
   return {
     what: `the peers of ${name}`,
     link: name,

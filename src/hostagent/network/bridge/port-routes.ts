@@ -13,7 +13,7 @@ import type { NetworkSpec } from '../driver.ts';
 import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/net/subnets.ts';
-import type { NicAddresses } from './address-book.ts';
+import type { NicAddresses } from './address-allocator.ts';
 
 interface RoutedPort {
   readonly id: string;

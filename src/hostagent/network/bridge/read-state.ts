@@ -1,7 +1,7 @@
 import type { NetworkState } from '../../../api/network/network-state.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import type { NetworkRef } from '../driver.ts';
-import { addressesOf } from './address-book.ts';
+import { addressesOf } from './address-allocator.ts';
 import type { DnsmasqProcess } from './dnsmasq-process.ts';
 import { tunnelPrefix } from './tunnels.ts';
 

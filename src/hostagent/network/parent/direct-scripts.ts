@@ -2,17 +2,17 @@ import {
   buildScriptPrologue,
   requireParent,
   buildLowerInterfaceLines,
-  type Lines,
+  type ScriptLines,
   type NicScriptContext,
 } from './script-parts.ts';
 
 /** Sets `$found` to the interface's current name in the container, whose root may have renamed it. */
-const findInside: Lines = [
+const findInside: ScriptLines = [
   `found=\${net:+$(nsenter "--net=$net" ip -o link show | awk -v at="$index:" -v id="$id" '{ sub(/(@.*|:)$/, "", $2) } $1 == at || $2 == id { print $2; exit }')}`,
 ];
 
 /** Configures the interface, which must be in the container under the name `$id`. */
-function finish({ nic: { mtu, queueLength } }: NicScriptContext, hwaddr?: string): Lines {
+function finish({ nic: { mtu, queueLength } }: NicScriptContext, hwaddr?: string): ScriptLines {
   const settings = [
     ...(hwaddr === undefined ? [] : [`address ${hwaddr}`]),
     ...(mtu === undefined ? [] : [`mtu ${mtu}`]),
@@ -26,7 +26,10 @@ function finish({ nic: { mtu, queueLength } }: NicScriptContext, hwaddr?: string
 }
 
 /** Wires an interface that is created for the container, and deleted when it stops. */
-export function wireStacked(wiring: NicScriptContext, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
+export function buildVirtualNicScript(
+  wiring: NicScriptContext,
+  kind: 'ipvlan' | 'macvlan' | 'vlan',
+): ScriptLines {
   const lower = buildLowerInterfaceLines(
     kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring,
   );
@@ -47,7 +50,7 @@ export function wireStacked(wiring: NicScriptContext, kind: 'ipvlan' | 'macvlan'
  * Moves the parent itself into the container, which can change its name and all its settings. If it is not taken
  * out in time, the kernel returns it under an arbitrary name, so the hardware is recognized by its path in /sys.
  */
-export function wirePhysical(wiring: NicScriptContext): Lines {
+export function buildPhysicalNicScript(wiring: NicScriptContext): ScriptLines {
   const undo = [
     ...findInside,
     '[ -z "$found" ] || nsenter "--net=$net" sh -ec \'ip link set dev "$0" down; ip link set dev "$0" name "$1"; ip link set dev "$1" netns "$2"\' "$found" "$id" "$$"',

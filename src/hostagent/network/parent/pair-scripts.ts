@@ -6,7 +6,7 @@ import {
   requireParent,
   buildHostIsolationLines,
   buildLowerInterfaceLines,
-  type Lines,
+  type ScriptLines,
   type NicScriptContext,
 } from './script-parts.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
@@ -15,14 +15,14 @@ const protocol = routeProtocols.routedNic;
 export const routedGateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
 const flushRoutes = `ip route flush dev "$id" proto ${protocol}; ip -6 route flush dev "$id" proto ${protocol}`;
-const raiseHostEnd: Lines = [
+const raiseHostEnd: ScriptLines = [
   '[ ! -d "/proc/sys/net/ipv6/conf/$id" ] || echo 0 >"/proc/sys/net/ipv6/conf/$id/accept_ra"',
   // Private networks reject traffic from this group.
   `ip link set dev "$id" group ${bridgeGroup} up`,
 ];
 
 /** A bridge adopts the lowest MAC address and MTU of its ports, so this port is set up to change neither. */
-export function wireToBridge(wiring: NicScriptContext): Lines {
+export function buildBridgedNicScript(wiring: NicScriptContext): ScriptLines {
   const { vlan, taggedVlans = [], isIsolated } = wiring.nic;
   const hasVlans = vlan !== undefined || taggedVlans.length > 0;
   return [
@@ -59,7 +59,7 @@ export function buildRelayTable(id: string): string {
 }
 
 /** The macvlan stays on the host, where the instance cannot change it, and receives only frames that pass the port's rules. */
-export function wireToMacvlan(wiring: NicScriptContext): Lines {
+export function buildMacvlanNicScript(wiring: NicScriptContext): ScriptLines {
   const { id, hwaddr } = wiring.host;
   const { link, table } = macvlanRelayNamesOf(id);
   const lower = buildLowerInterfaceLines(wiring);
@@ -85,7 +85,7 @@ export function wireToMacvlan(wiring: NicScriptContext): Lines {
 }
 
 /** The member is the NIC's gateway, and proxies ARP and NDP for it on the parent. The routes disappear with the interface. */
-export function wireRouted(wiring: NicScriptContext): Lines {
+export function buildRoutedNicScript(wiring: NicScriptContext): ScriptLines {
   const { host, parent } = wiring;
   const own = [host.ipv4Address, host.ipv6Address].filter((address) => address !== undefined);
   const proxied = parent === '' ? [] : own;
@@ -112,7 +112,7 @@ export function wireRouted(wiring: NicScriptContext): Lines {
 }
 
 /** Neither end gets an address. The member only routes the NIC's subnets to the link. */
-export function wirePointToPoint(wiring: NicScriptContext): Lines {
+export function buildPointToPointNicScript(wiring: NicScriptContext): ScriptLines {
   return [
     ...buildScriptPrologue(wiring, []),
     flushRoutes,
@@ -130,7 +130,7 @@ function requireUnrouted(subnet: string): string {
 }
 
 /** Detects duplicate addresses, by making the kernel resolve each one as it would before a first packet. */
-function probe(addresses: Lines): Lines {
+function probe(addresses: ScriptLines): ScriptLines {
   if (addresses.length === 0) return [];
   return [
     ...addresses.flatMap((address) => [
@@ -145,7 +145,7 @@ function probe(addresses: Lines): Lines {
   ];
 }
 
-function route(address: string, routes: Lines): Lines {
+function route(address: string, routes: ScriptLines): ScriptLines {
   const family = familyOf(address);
   const [gateway, bits, flag] =
     family === '-6' ? [routedGateways.ipv6, 128, ' nodad'] : [routedGateways.ipv4, 32, ''];

@@ -23,16 +23,16 @@ import {
   removePortScript,
 } from '../port-script.ts';
 import { listLinks } from '../list-links.ts';
-import { wirePhysical, wireStacked } from './direct-scripts.ts';
+import { buildPhysicalNicScript, buildVirtualNicScript } from './direct-scripts.ts';
 import {
   macvlanRelayNamesOf,
-  wireRouted,
-  wireToBridge,
-  wireToMacvlan,
-  wirePointToPoint,
+  buildRoutedNicScript,
+  buildBridgedNicScript,
+  buildMacvlanNicScript,
+  buildPointToPointNicScript,
   buildRelayTable,
 } from './pair-scripts.ts';
-import { onlyIfExitedArg, type Lines, type NicScriptContext } from './script-parts.ts';
+import { onlyIfExitedArg, type ScriptLines, type NicScriptContext } from './script-parts.ts';
 
 interface Deps {
   readonly commands: CommandRunner;
@@ -159,20 +159,22 @@ function dropRelayTable(id: string): string {
   return dropTable(`netdev ${macvlanRelayNamesOf(id).table}`);
 }
 
-function wire(type: ParentType, wiring: NicScriptContext): Lines {
+function wire(type: ParentType, wiring: NicScriptContext): ScriptLines {
   switch (type) {
     case 'host-bridge':
-      return wireToBridge(wiring);
+      return buildBridgedNicScript(wiring);
     case 'ipvlan':
-      return wireStacked(wiring, type);
+      return buildVirtualNicScript(wiring, type);
     case 'macvlan':
-      return wiring.nic.isDirect ? wireStacked(wiring, type) : wireToMacvlan(wiring);
+      return wiring.nic.isDirect ? buildVirtualNicScript(wiring, type) : buildMacvlanNicScript(wiring);
     case 'p2p':
-      return wirePointToPoint(wiring);
+      return buildPointToPointNicScript(wiring);
     case 'physical':
-      return wiring.nic.vlan === undefined ? wirePhysical(wiring) : wireStacked(wiring, 'vlan');
+      return wiring.nic.vlan === undefined
+        ? buildPhysicalNicScript(wiring)
+        : buildVirtualNicScript(wiring, 'vlan');
     case 'routed':
-      return wireRouted(wiring);
+      return buildRoutedNicScript(wiring);
   }
 }
 

@@ -3,7 +3,7 @@ import { quoteForShell } from '../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { NetworkHost, ParentNic } from '../driver.ts';
 
-export type Lines = readonly string[];
+export type ScriptLines = readonly string[];
 
 /** One NIC on one member. */
 export interface NicScriptContext {
@@ -25,9 +25,9 @@ export const onlyIfExitedArg = 'if-ended';
  */
 export function buildScriptPrologue(
   { host, nic, parent, undoPath }: NicScriptContext,
-  undo: Lines,
-  remembered: Lines = [],
-): Lines {
+  undo: ScriptLines,
+  remembered: ScriptLines = [],
+): ScriptLines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
   return [
     `id=${quoteForShell(host.id)} parent=${quoteForShell(parent)} name=${quoteForShell(nic.name)} undo=${quoteForShell(undoPath)} pid=$1`,
@@ -59,7 +59,7 @@ export function buildScriptPrologue(
   ];
 }
 
-export const requireParent: Lines = [
+export const requireParent: ScriptLines = [
   'link=$(ip -o link show dev "$parent" 2>/dev/null) || refuse "this member has no interface $parent"',
   'mtu=${link#* mtu }; mtu=${mtu%% *}',
 ];
@@ -74,8 +74,8 @@ export function vlanNameOf(parent: string, vlan: number): string {
  * its last NIC.
  */
 export function buildLowerInterfaceLines({ nic: { vlan }, parent, undoPath }: NicScriptContext): {
-  readonly up: Lines;
-  readonly undo: Lines;
+  readonly up: ScriptLines;
+  readonly undo: ScriptLines;
 } {
   const raise = 'ip link set dev "$parent" up';
   if (vlan === undefined) return { up: [raise, 'lower=$parent'], undo: [] };
@@ -103,7 +103,7 @@ export function buildLowerInterfaceLines({ nic: { vlan }, parent, undoPath }: Ni
 }
 
 /** Keeps the host from sending or replying on an interface that only carries instances' frames. A larger MTU may undo this. */
-export function buildHostIsolationLines(link: string): Lines {
+export function buildHostIsolationLines(link: string): ScriptLines {
   return [
     `[ ! -d "/proc/sys/net/ipv6/conf/${link}" ] || echo 1 >"/proc/sys/net/ipv6/conf/${link}/disable_ipv6"`,
     `echo 8 >"/proc/sys/net/ipv4/conf/${link}/arp_ignore"`,
@@ -112,6 +112,6 @@ export function buildHostIsolationLines(link: string): Lines {
 }
 
 /** A NIC without an MTU inherits the parent's. A VM learns the MTU only if the NIC or the network sets one. */
-export function inheritMtu({ nic }: NicScriptContext): Lines {
+export function inheritMtu({ nic }: NicScriptContext): ScriptLines {
   return nic.mtu === undefined ? ['[ -z "$1" ] || inside ip link set dev "$name" mtu "$mtu"'] : [];
 }

@@ -11,7 +11,7 @@ import type { MountedTools } from '../mounted/pool-call-context.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
 import { createCephTools, runJsonCommand, type CephTools, wholeDiskTimeoutMs } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
-import { trackImage } from './rbd-changes.ts';
+import { trackRbdImageChanges } from './rbd-changes.ts';
 import {
   cloneImage,
   createImage,
@@ -85,7 +85,7 @@ export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps)
     resize: (pool, disk, sizeBytes, signal) => mappings.resize(on(pool, signal), disk, sizeBytes),
     remove: (pool, disk, signal) => remove(on(pool, signal), disk),
     map: (pool, disk, { isTakeover }, signal) => mappings.map(on(pool, signal), disk, isTakeover),
-    trackChanges: (pool, volume, signal) => trackImage(on(pool, signal), deps.sessions, volume),
+    trackChanges: (pool, volume, signal) => trackRbdImageChanges(on(pool, signal), deps.sessions, volume),
     join: (pool, disk, signal) => mappings.join(on(pool, signal), disk),
     unmap: (pool, disk, signal) => mappings.unmap(on(pool, signal), disk),
   };

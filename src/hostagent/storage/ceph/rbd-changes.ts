@@ -13,7 +13,7 @@ set -o pipefail
 rbd "$@" | tr '}' '\\n'`;
 
 /** A baseline is an RBD snapshot of the volume's image. It holds the data that has been overwritten since. */
-export function trackImage(tools: CephTools, sessions: SessionRunner, volume: Disk): ChangeTracker {
+export function trackRbdImageChanges(tools: CephTools, sessions: SessionRunner, volume: Disk): ChangeTracker {
   const { pool, rbd, signal } = tools;
   const pathOf = (snapshot: string): string => formatRbdImageSpec(tools, `${volume.id}@${snapshot}`);
   const remove = (name: string): Promise<string> => rbd(['snap', 'rm', '--no-progress', pathOf(name)]);

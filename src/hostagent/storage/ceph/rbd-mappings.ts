@@ -3,7 +3,7 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { temporaryEntryPrefix } from '../content/tree-entries.ts';
@@ -135,7 +135,7 @@ export class RbdMappings {
   }
 
   #withUndo(tools: CephTools, disk: Disk, open: () => Promise<string>): Promise<string> {
-    return withRevert((revert) => {
+    return withUndoOnFailure((revert) => {
       revert.add(() =>
         this.unmap(createCephTools(tools.files, tools.pool, AbortSignal.timeout(commandTimeoutMs)), disk),
       );

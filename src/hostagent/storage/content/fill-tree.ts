@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { orAborted } from '../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { stallTimeoutMs } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { minIdCount, type IdMap } from '../../id-map.ts';
@@ -9,7 +9,7 @@ import { volumesOf } from '../pool-files.ts';
 import { scanCopyRequirements } from './scan-copy-requirements.ts';
 import { flushFiles } from './copy-files.ts';
 import { readImageSubvolumes, recreateSubvolumes } from './subvolumes.ts';
-import { trackCopy } from './track-copy.ts';
+import { trackCopyProgress } from './track-copy.ts';
 import { findEntry, inspectPool, nameImage, nameSnapshot, withTemporaryEntry } from './tree-entries.ts';
 import { setTreeOwner, fileAccessIdMapOf } from './tree-owners.ts';
 import {
@@ -55,7 +55,7 @@ export async function populateVolumeTree(
     case 'snapshot':
     case 'volume': {
       const origin = findEntry(pool, entries, from.kind === 'volume' ? from.volume : nameSnapshot(from));
-      using _ = trackCopy(deps, { from: origin, to: draft }, report);
+      using _ = trackCopyProgress(deps, { from: origin, to: draft }, report);
       await trees.copy(origin, draft, own, signal);
     }
   }
@@ -151,7 +151,7 @@ async function cacheImage(
     if (other === undefined) break;
     // The other caller's job may be cancelled, in which case one of the waiting callers unpacks the image.
     const ended = other.catch(() => undefined);
-    await orAborted(ended, signal);
+    await raceWithAbort(ended, signal);
   }
   const make = async (): Promise<void> => {
     const { entries } = await inspectPool(files, pool, signal);

@@ -9,7 +9,7 @@ const everyMs = 3_000;
 const pauseFactor = 10;
 
 /** Reports the progress of a copy that is not instant, until it is disposed. cp has no way to tell it. */
-export function trackCopy(
+export function trackCopyProgress(
   { clock, files, trees }: TreeDriverDeps,
   { from, to }: { readonly from: string; readonly to: string },
   report: ReportProgress,

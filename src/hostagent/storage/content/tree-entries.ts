@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import type { PoolObservation, PoolRef, SnapshotRef } from '../driver.ts';
 import { volumesOf, type PoolFiles, type PoolDirectoryContents } from '../pool-files.ts';
 import { isAbandoned, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
@@ -80,7 +80,7 @@ export async function withTemporaryEntry(
   const draft = join(volumesOf(pool), `${temporaryEntryPrefix}${name}`);
   using _ = holdPath(beingMade, draft);
   if (entries.includes(`${temporaryEntryPrefix}${name}`)) await trees.remove(draft, signal);
-  await withRevert(async (revert) => {
+  await withUndoOnFailure(async (revert) => {
     // The cleanup has a short timeout, because it fails on a hung disk anyway. The directory is then removed as a leftover.
     revert.add(() => trees.remove(draft, AbortSignal.timeout(cleanupMs)));
     await work(draft);

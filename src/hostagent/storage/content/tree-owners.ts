@@ -29,7 +29,7 @@ export async function readRecordedIdMap(
     : { base, count: idCountFromOwnerGid(base, group) };
 }
 
-export async function readIds(
+export async function readOwnerIds(
   { files, idMap }: OwnerTools,
   directory: string,
   signal: AbortSignal,
@@ -45,7 +45,7 @@ export async function readTreeOwnership(
   signal: AbortSignal,
 ): Promise<OwnedTree> {
   const [own, root] = await Promise.all([
-    readIds(deps, directory, signal),
+    readOwnerIds(deps, directory, signal),
     deps.files.run('stat', ['--format=%u', '--', join(directory, 'rootfs')], signal),
   ]);
   const storedAs = Number(root) < own.base ? 0 : own.base;

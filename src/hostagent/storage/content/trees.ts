@@ -1,6 +1,6 @@
 import type { IdMap } from '../../id-map.ts';
 import type { VolumeWriters } from '../driver.ts';
-import type { IdRangeAllocator } from '../id-book.ts';
+import type { IdRangeAllocator } from '../id-range-allocator.ts';
 import type { UnpackTools } from './unpack-image.ts';
 
 /** The interface of a backend that stores each volume and snapshot as a directory. */

@@ -8,7 +8,7 @@ import { copyTimeoutMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
 import {
   setTreeOwner,
-  readIds,
+  readOwnerIds,
   readRecordedIdMap,
   sharedVolumeIdMap,
   fileAccessIdMapOf,
@@ -22,7 +22,7 @@ import { roundRawBytes, findRawDevice } from '../raw/raw-device.ts';
 import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
 import { fileSystemSizeForRawDisk, type DiskSpace } from '../file-system-size-for-disk-file.ts';
 import { nameUnpackScratchDisk, nameReplacementDisk, volumeOrImageOfDisk } from './disk-names.ts';
-import { clone, removeDiskIfExists, withVolumeLock, withTemporaryDisk } from './drafts.ts';
+import { clone, removeDiskIfExists, withVolumeLock, withTemporaryDisk } from './temporary-disks.ts';
 import { flushTimeoutMs, mount } from './mounts.ts';
 import {
   findDisk,
@@ -74,7 +74,7 @@ export async function fillDisk(
       await mount(turn, disk);
       requireCounted(turn, await readRawBytes(turn, disk.raw), shape);
     }
-    return shape.isShared === true || shape.idCount !== undefined ? markOwner(turn, disk, shape) : disk;
+    return shape.isShared === true || shape.idCount !== undefined ? setVolumeOwner(turn, disk, shape) : disk;
   }
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.volume;
   const disk = await clone(
@@ -82,7 +82,7 @@ export async function fillDisk(
     findDisk(turn, nameReplacementDisk(origin)) ?? requireDisk(turn, origin),
     name,
   );
-  return (await isMarkedAs(turn, from.volume, shape)) ? disk : markOwner(turn, disk, shape);
+  return (await isMarkedAs(turn, from.volume, shape)) ? disk : setVolumeOwner(turn, disk, shape);
 }
 
 /** Whether the volume, and so its snapshots and clones, has the wanted owner. False if that is unknown without mounting it. */
@@ -93,7 +93,9 @@ async function isMarkedAs(
 ): Promise<boolean> {
   // An empty mount point is owned by root too, so only another owner proves that the mounted volume is marked.
   if (isShared === true || idCount !== undefined) return false;
-  const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedVolumeIdMap);
+  const { base } = await readOwnerIds(work, directoryOf(work, volume), work.signal).catch(
+    () => sharedVolumeIdMap,
+  );
   return base !== sharedVolumeIdMap.base;
 }
 
@@ -125,7 +127,7 @@ export async function createFileSystemWithRawDisk(
  * Sets the owner of the volume's directory, which records its type: root for a volume that containers share, and any other
  * owner for a volume that gets its own ID range on the host where it is attached.
  */
-export async function markOwner(work: PoolCallContext, disk: Disk, shape: VolumeShape): Promise<Disk> {
+export async function setVolumeOwner(work: PoolCallContext, disk: Disk, shape: VolumeShape): Promise<Disk> {
   const directory = await mount(work, disk);
   // A clone with fewer IDs than its origin would lose file owners.
   const count = Math.max(
@@ -170,7 +172,7 @@ async function unpack(
   const { disk: space } = shape;
   if (space === undefined) return unpackFiles(turn, name, image, shape);
   if (image === undefined)
-    return markOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
+    return setVolumeOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
   // The programs that read a tenant's image are confined to a file system, and never get a device.
   const scratch = nameUnpackScratchDisk(turn.pool, volumeOrImageOfDisk(name));
   await removeDiskIfExists(turn, scratch);
@@ -196,7 +198,7 @@ async function unpack(
   // Zeroing a thick volume takes long, so it is done in this job and not at the first start.
   if (disk.raw !== undefined && !turn.fileSystems.areClonedAtOnce(turn.pool))
     await growRawDisk(turn, disk.raw, space.diskBytes);
-  return markOwner(turn, disk, shape);
+  return setVolumeOwner(turn, disk, shape);
 }
 
 async function unpackFiles(
@@ -218,7 +220,7 @@ async function unpackFiles(
     if (capacity.kind === 'sizes') await fill();
     else await unpackWithinLimit(image, (bytes) => capacity.limit(work.pool, disk, bytes, signal), fill);
   }
-  return markOwner(work, disk, shape);
+  return setVolumeOwner(work, disk, shape);
 }
 
 /**

@@ -9,7 +9,7 @@ import { setTreeOwner } from '../content/tree-owners.ts';
 import { type PoolRef, type StorageDriver, type StorageStep, noWriters } from '../driver.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
 import { exposeRawDevice } from '../raw/raw-device.ts';
-import { withVolumeLock, withVolumeLockNoRecovery } from './drafts.ts';
+import { withVolumeLock, withVolumeLockNoRecovery } from './temporary-disks.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
 import {
   directoryOf,

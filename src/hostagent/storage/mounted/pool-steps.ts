@@ -10,7 +10,7 @@ import {
   nameReplacementDisk,
   volumeOrImageOfDisk,
 } from './disk-names.ts';
-import { removeDiskIfExists, withVolumeLockNoRecovery } from './drafts.ts';
+import { removeDiskIfExists, withVolumeLockNoRecovery } from './temporary-disks.ts';
 import { listPossiblyMappedDisks, listMounted, removeDirectory, unmount } from './mounts.ts';
 import { directoryOf, type PoolCallContext, type LockedVolumeContext } from './pool-call-context.ts';
 

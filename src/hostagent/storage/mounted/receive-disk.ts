@@ -32,12 +32,12 @@ import {
 } from '../raw/raw-disks.ts';
 import type { DiskSpace } from '../file-system-size-for-disk-file.ts';
 import { formatWithRawDisk, type DiskStreams, type StreamPart } from './disk-streams.ts';
-import { clone, removeDiskIfExists, commitTemporaryDisk, withTemporaryDisk } from './drafts.ts';
+import { clone, removeDiskIfExists, commitTemporaryDisk, withTemporaryDisk } from './temporary-disks.ts';
 import {
   privilegeLimitOfVolume,
   createEmptyFileSystem,
   createFileSystemWithRawDisk,
-  markOwner,
+  setVolumeOwner,
 } from './fill-disk.ts';
 import { attach, mount, unmount } from './mounts.ts';
 import {
@@ -68,7 +68,7 @@ export async function receiveDisk(turn: LockedVolumeContext, asked: ReceiveVolum
     // Create the raw disk at its full size now, because a live move writes into it and cannot resize it.
     const now = await listPoolDisks(turn);
     await withTemporaryDisk(now, volume, async (draft) =>
-      markOwner(now, await createFileSystemWithRawDisk(now, draft, space), offer),
+      setVolumeOwner(now, await createFileSystemWithRawDisk(now, draft, space), offer),
     );
   }
   if (isChanging || reception.isRepeated === true) return;
@@ -139,7 +139,7 @@ async function receivePart(
   if (isChanging) return unmount(turn, disk.name, disk);
   if (offer.hasState) await receiveStateFiles(sessions, pass, signal);
   await files.run('sh', ['-c', dropIndexScript, 'tidy', directory], signal);
-  await commitTemporaryDisk(turn, await markOwner(turn, disk, offer), name);
+  await commitTemporaryDisk(turn, await setVolumeOwner(turn, disk, offer), name);
 }
 
 /**
@@ -196,7 +196,7 @@ export async function receiveForeignDisk(
       () => receiveCrossClusterSnapshot(turn, target, foreign, signal),
       from.sizeBytes ?? 0,
     );
-    return markOwner(turn, disk, shape);
+    return setVolumeOwner(turn, disk, shape);
   });
 }
 
@@ -220,12 +220,12 @@ async function receiveByStream(
         : { ...own, raw: await receiveRawStream(turn, streams, draft, { ...part, source }) };
     await removeDiskIfExists(turn, arriving);
     // A snapshot stays unmodified, so that it can be sent on incrementally.
-    return isKept || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
+    return isKept || part.snapshot !== undefined ? disk : setVolumeOwner(turn, disk, part.offer);
   });
   if (!isKept || part.isChanging) return;
   const now = await listPoolDisks(turn);
   await withTemporaryDisk(now, name, async (draft) =>
-    markOwner(now, await clone(now, requireDisk(now, arriving), draft), part.offer),
+    setVolumeOwner(now, await clone(now, requireDisk(now, arriving), draft), part.offer),
   );
   if (!isBase) return;
   const kept = nameSentBaseCopy(name, createStreamTag(part.tag, turn.clock.now()));

@@ -7,7 +7,7 @@ import { formatHeaders } from '../../../base/tar/format-headers.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { streamCommandOutput, type StreamedCommand } from '../../exec/stream-command.ts';
-import { answerFilesCall } from '../../transfer/send-tree.ts';
+import { serveFileTransferCall } from '../../transfer/send-tree.ts';
 import { findDiskScript, parseFindDiskOutput, blocksProgram } from '../../transfer/sync-blocks.ts';
 import { nameSentBaseCopy } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
@@ -22,7 +22,7 @@ import type { ArchiveMode, SendVolumeRequest, SnapshotRef } from '../driver.ts';
 import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { volumeOrImageOfDisk } from './disk-names.ts';
 import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
-import { removeDiskIfExists, withVolumeLock, withVolumeLockNoRecovery } from './drafts.ts';
+import { removeDiskIfExists, withVolumeLock, withVolumeLockNoRecovery } from './temporary-disks.ts';
 import { flush, listMounted, mountWithLocalIdMap, unmount } from './mounts.ts';
 import {
   directoryOf,
@@ -48,7 +48,8 @@ export async function* sendDisk(
   }
   await using read = await mountForReading(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
-  else yield* answerFilesCall(work, { pool: work.pool, directory: read.directory, call, input }, signal);
+  else
+    yield* serveFileTransferCall(work, { pool: work.pool, directory: read.directory, call, input }, signal);
 }
 
 /** Returns the privileges that packing needs. Separate from `packDisk`, whose errors reach the client without their message. */

@@ -10,7 +10,7 @@ import {
 } from '../file-system-size-for-disk-file.ts';
 import { readRecordedIdMap, sharedVolumeIdMap } from '../content/tree-owners.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
-import { clone, withTemporaryDisk } from './drafts.ts';
+import { clone, withTemporaryDisk } from './temporary-disks.ts';
 import type { FixedSizeOperations } from './file-system-backend.ts';
 import type { VolumeShape } from './fill-disk.ts';
 import { attach, unmount } from './mounts.ts';
@@ -47,7 +47,7 @@ export async function measureVolumeShape(work: PoolCallContext, disk: Disk): Pro
 }
 
 /** A backend with fixed sizes keeps the current size if none is requested. */
-export async function limitVolume(
+export async function setVolumeSizeLimit(
   turn: LockedVolumeContext,
   name: string,
   sizeBytes: number | undefined,

@@ -14,7 +14,7 @@ import {
   withVolumeLockNoRecovery,
   createNamedClone,
   withTemporaryDisk,
-} from './drafts.ts';
+} from './temporary-disks.ts';
 import { fillDisk } from './fill-disk.ts';
 import { attach, listPossiblyMappedDisks, mountWithLocalIdMap, unmount, flush } from './mounts.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type LockedVolumeContext,
 } from './pool-call-context.ts';
 import { receiveForeignDisk } from './receive-disk.ts';
-import { limitVolume, ensureSpace, measureVolumeShape } from './sizes.ts';
+import { setVolumeSizeLimit, ensureSpace, measureVolumeShape } from './sizes.ts';
 import { findTracker, nameChangeBaseline } from './track-disk.ts';
 
 type VolumeStep = Exclude<StorageStep, PoolLifecycleAction | { action: 'releaseSpace' }>;
@@ -71,7 +71,7 @@ async function apply(turn: LockedVolumeContext, name: string, step: VolumeStep):
     case 'renameVolume':
       return rename(turn, step);
     case 'limitVolume':
-      await limitVolume(turn, name, step.sizeBytes);
+      await setVolumeSizeLimit(turn, name, step.sizeBytes);
       return flush(turn, name);
     case 'growDisk':
       await growDisk(turn, name, step.sizeBytes);

@@ -9,7 +9,7 @@ import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import { createRecordStore, type RecordStore } from '../../record-store.ts';
 import type { Disk, CloneOptions } from '../block/block-devices.ts';
 import { requireLostLockRecoveryOff } from './nfs-export.ts';
@@ -144,7 +144,7 @@ export class NfsMappings {
     const record = { disk: { name: disk.name, id: disk.id }, suffix: randomBytes(4).toString('hex') };
     const place = await this.#locate(tools, record);
     const { seconds, timeoutMs } = describeWait(claim);
-    return withRevert(async (revert) => {
+    return withUndoOnFailure(async (revert) => {
       await this.#records.put(keyOf(tools, disk), record);
       revert.add(() => this.unmap({ ...tools, signal: AbortSignal.timeout(commandTimeoutMs) }, disk));
       await access(['serve', pathOf(disk.name), place, claim.role, seconds], timeoutMs).catch(

@@ -12,7 +12,7 @@ export function withRawDisks(backend: FileSystemBackend): FileSystemBackend {
     ...backend,
     async list(pool, signal, freshness) {
       const listing = await backend.list(pool, signal, freshness);
-      return { ...listing, disks: pairDisks(listing.disks) };
+      return { ...listing, disks: pairRawDisksWithFileSystems(listing.disks) };
     },
     async clone(pool, from, name, signal, how) {
       const first = from.raw === undefined ? how : { ...how, mark: undefined, onFixed: undefined };
@@ -34,7 +34,7 @@ export function withRawDisks(backend: FileSystemBackend): FileSystemBackend {
 }
 
 /** A raw disk without a file system stays in the list under its own name. */
-export function pairDisks(disks: readonly Disk[]): readonly Disk[] {
+export function pairRawDisksWithFileSystems(disks: readonly Disk[]): readonly Disk[] {
   const byName = new Map(disks.map((disk) => [disk.name, disk]));
   const pairs = disks.map((disk): Disk => {
     const volume = volumeOrImageOfDisk(disk.name);

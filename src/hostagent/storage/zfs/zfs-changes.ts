@@ -18,7 +18,11 @@ zfs send --compressed --large-block -i "$1" "$2" | zstream dump -v`;
 const zvolObject = 1;
 
 /** A baseline is a bookmark, which takes no space and goes with its dataset. */
-export function trackDataset(work: ZfsCallContext, sessions: SessionRunner, volume: Disk): ChangeTracker {
+export function trackDatasetChanges(
+  work: ZfsCallContext,
+  sessions: SessionRunner,
+  volume: Disk,
+): ChangeTracker {
   const isZvol = isRawDisk(volume.name) || work.pool.settings?.zfs?.blockMode === true;
   const originOf = ({ id }: Disk): string => volume.id + readOnlyCloneOriginPrefix + basename(id);
   const pathOf = (bookmark: string): string => `${volume.id}#${bookmark}`;

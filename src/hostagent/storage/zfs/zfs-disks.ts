@@ -187,7 +187,7 @@ export async function requireUnused(work: ZfsCallContext, { id, name }: Disk): P
 }
 
 /** Limits the dataset's own data. Snapshots do not count. */
-export async function limitDisk(
+export async function setDiskQuota(
   work: ZfsDiskContext,
   { id }: Disk,
   sizeBytes: number | undefined,

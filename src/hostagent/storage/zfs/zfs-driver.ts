@@ -12,11 +12,11 @@ import type { FileSystemBackend } from '../mounted/file-system-backend.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
 import type { MountedTools } from '../mounted/pool-call-context.ts';
 import type { DatasetListing } from './datasets.ts';
-import { trackDataset } from './zfs-changes.ts';
+import { trackDatasetChanges } from './zfs-changes.ts';
 import {
   cloneDisk,
   createDisk,
-  limitDisk,
+  setDiskQuota,
   listDisks,
   removeDisk,
   renameDisk,
@@ -101,7 +101,7 @@ function createDatasets(deps: ZfsDriverDeps, on: BeginWork): FileSystemBackend {
     raw: createZvols(deps, on),
     capacity: {
       kind: 'quotas',
-      limit: (pool, disk, sizeBytes, signal) => limitDisk(on(pool, signal), disk, sizeBytes),
+      limit: (pool, disk, sizeBytes, signal) => setDiskQuota(on(pool, signal), disk, sizeBytes),
     },
   };
 }
@@ -152,7 +152,7 @@ function createCommon(
     clone: (pool, from, name, signal, how) => cloneDisk(on(pool, signal), from, name, how),
     rename: (pool, disk, name, signal) => renameDisk(on(pool, signal), disk, name),
     remove: (pool, disk, signal) => removeDisk(on(pool, signal), disk),
-    trackChanges: (pool, volume, signal) => trackDataset(on(pool, signal), sessions, volume),
+    trackChanges: (pool, volume, signal) => trackDatasetChanges(on(pool, signal), sessions, volume),
     streams: {
       format,
       describeSending(pool, disk, call, signal) {

@@ -11,7 +11,7 @@ import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
-import { create, removeAndWait } from '../writes.ts';
+import { createObject, removeAndWait } from '../writes.ts';
 import { listVisibleObjects } from '../users.ts';
 
 const path = '/cluster/groups/:name';
@@ -133,7 +133,7 @@ async function createGroup(
 ): Promise<Reply> {
   await requireFreeName(call, clusterGroups, name, `Cluster group "${name}" already exists`);
   const changes = planMembers(await listObjects(call, members), name, names);
-  await create(call, clusterGroups, { name }, { spec: { description } });
+  await createObject(call, clusterGroups, { name }, { spec: { description } });
   await assign(call, name, changes);
   return createdResponse(pathOf(['cluster', 'groups', name]));
 }

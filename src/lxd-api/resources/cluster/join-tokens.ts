@@ -10,8 +10,8 @@ import type { Call, RouteGroup, LxdOperation } from '../../call.ts';
 import { pathOf } from '../../collection.ts';
 import { getObject, listIfAllowed, listObjects } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
-import { remove } from '../writes.ts';
-import { showToken } from '../../access/trust-tokens.ts';
+import { deleteObject } from '../writes.ts';
+import { toLxdTokenOperation } from '../../access/trust-tokens.ts';
 
 /** The cluster stores only a hash of the secret, so a listed token cannot be used. Clients need some text there. */
 const hiddenSecret = 'hidden';
@@ -22,7 +22,7 @@ function inSystem(call: Call): Call {
 
 function viewToken(call: Call, { metadata }: Secret, token: JoinToken): LxdOperation {
   const expiresAt = token.expiresAt || '0001-01-01T00:00:00Z';
-  return showToken(call, metadata, 'Cluster join token', { ...token, expiresAt });
+  return toLxdTokenOperation(call, metadata, 'Cluster join token', { ...token, expiresAt });
 }
 
 export async function createJoinToken(call: Call): Promise<Reply> {
@@ -58,6 +58,6 @@ export const joinTokens: NonNullable<RouteGroup['tokens']> = {
   },
   async revoke(call, id) {
     const secret = (await listObjects(inSystem(call), secrets)).find(({ metadata }) => metadata.uid === id);
-    if (secret !== undefined) await remove(call, secrets, secret);
+    if (secret !== undefined) await deleteObject(call, secrets, secret);
   },
 };

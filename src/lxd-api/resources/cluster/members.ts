@@ -16,7 +16,7 @@ import { forceRemovalAnnotation, renameAnnotation } from '../../../api/names.ts'
 import { keyOf } from '../../../api/resource.ts';
 import { memberForm } from '../../../lxd/forms/cluster-forms.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { showConfig, writeConfig } from '../../../lxd/views/config-view.ts';
+import { toLxdConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
 import { isQueryFlagSet, pathOf, replyWithList } from '../../collection.ts';
@@ -25,7 +25,7 @@ import { changeObject, getObject, listObjects, requireFreeName } from '../../obj
 import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
 import { replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
-import { remove } from '../writes.ts';
+import { deleteObject } from '../writes.ts';
 
 const path = '/cluster/members/:name';
 const rules = memberForm.rules ?? { keys: {} };
@@ -72,7 +72,7 @@ function viewMember(member: Member) {
     failure_domain: failureDomain,
     groups,
     description: spec.description ?? '',
-    config: showConfig(rules, member),
+    config: toLxdConfig(rules, member),
   };
 }
 
@@ -136,7 +136,7 @@ async function deleteMember(call: Call): Promise<Reply> {
       patchSpec(stored, { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } }),
     );
   else await requireEmpty({ ...call, namespace: '' }, name);
-  await remove(call, members, member);
+  await deleteObject(call, members, member);
   // A member that removes itself stops answering.
   if (name !== call.server.memberName)
     await waitFor(

@@ -8,7 +8,7 @@ import { nameSnapshot, parseSnapshotArgument } from '../../../api/storage/snapsh
 import { createDeadline } from '../../../base/deadline.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
-import { sendContent } from '../../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../runtime/send-streaming-request.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import { getObject, readProjectName } from '../../objects.ts';
@@ -172,7 +172,7 @@ async function moveImage(call: Call, image: Image): Promise<Image> {
   const { metadata, spec, status } = image;
   try {
     const path = `${resourcePath(images, metadata)}/content?anyMember=true`;
-    const content = await sendContent(call.endpoint, { method: 'GET', path }, call.signal);
+    const content = await sendStreamingRequest(call.endpoint, { method: 'GET', path }, call.signal);
     const sent = { content, metadataBytes: status?.metadataBytes };
     return await storeImage(call, sent, { digest: status?.digest, type: spec.type }).finally(() =>
       content.destroy(),

@@ -9,7 +9,7 @@ import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, listObjects } from '../../objects.ts';
 import { createdResponse, LxdError, syncResponse } from '../../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
-import { create, deleteAfterFailure, remove } from '../writes.ts';
+import { createObject, deleteAfterFailure, deleteObject } from '../writes.ts';
 import {
   aliasOf,
   toLxdMetadataAnnotations,
@@ -121,7 +121,7 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
   const holders = membersWithImage(primary);
   const member = holders.includes(call.server.memberName) ? call.server.memberName : holders[0];
   const { source, type, description, autoUpdate, digest } = primary.spec;
-  const image = await create(
+  const image = await createObject(
     call,
     images,
     { name, annotations: toLxdMetadataAnnotations({ ...readLxdImageMetadata(primary), ...notes }) },
@@ -148,7 +148,7 @@ async function removeAlias(call: Call, entry: CatalogEntry, image: Image): Promi
   );
   const users = await listObjects(call, instances);
   if (hasReadyTwin && !users.some(({ spec }) => spec.image === image.metadata.name))
-    await remove(call, images, image);
+    await deleteObject(call, images, image);
   else await updateLxdImageMetadata(call, image, { alias: '', aliasDescription: undefined });
 }
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { pipeline } from 'node:stream/promises';
 import { images } from '../../../api/generated/resources.ts';
 import { resourcePath } from '../../../api/resource.ts';
-import { sendContent } from '../../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../runtime/send-streaming-request.ts';
 import type { Call } from '../../call.ts';
 import type { CatalogEntry } from './catalog.ts';
 
@@ -21,7 +21,11 @@ export async function exportImage(
   { fingerprint, primary: { metadata, spec, status } }: CatalogEntry,
 ): Promise<void> {
   const path = `${resourcePath(images, metadata)}/content?anyMember=true`;
-  const content: AsyncIterable<Buffer> = await sendContent(endpoint, { method: 'GET', path }, signal);
+  const content: AsyncIterable<Buffer> = await sendStreamingRequest(
+    endpoint,
+    { method: 'GET', path },
+    signal,
+  );
   const nameFile = (start: Buffer): string =>
     fingerprint +
     (extensions.find(([magic]) => start.toString('hex', 0, 4).startsWith(magic))?.[1] ?? '.tar');

@@ -6,7 +6,7 @@ import { diskTimeoutMs } from '../../instances/follow.ts';
 import { listObjects } from '../../objects.ts';
 import { LxdError } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
-import { create } from '../writes.ts';
+import { createObject } from '../writes.ts';
 import { aliasOf, buildCatalog, generateImageName, type CatalogEntry } from './catalog.ts';
 
 export async function readCatalog(call: Call): Promise<readonly CatalogEntry[]> {
@@ -34,7 +34,7 @@ export function findAlias(
 }
 
 export function createImage(call: Call, spec: Image['spec'], name = generateImageName()): Promise<Image> {
-  return create(call, images, { name }, { spec });
+  return createObject(call, images, { name }, { spec });
 }
 
 /** Waits until instances can be created from the image. */

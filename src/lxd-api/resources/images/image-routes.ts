@@ -13,7 +13,7 @@ import { findBySecret } from '../../operation-routes.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
-import { remove } from '../writes.ts';
+import { deleteObject } from '../writes.ts';
 import { addImage, markPublic, refuseUnsupported } from './add-image.ts';
 import { aliasRoutes, updateLxdImageMetadata } from './aliases.ts';
 import { buildCatalog, originalImageProperties, viewImage } from './catalog.ts';
@@ -64,7 +64,7 @@ export const imageRoutes: readonly Route[] = [
         resources: { images: [locate(call, entry)] },
         run: async (inner) => {
           // Images that instances use remain until the last such instance is deleted, but are no longer listed.
-          for (const image of entry.images) await remove(inner, images, image);
+          for (const image of entry.images) await deleteObject(inner, images, image);
         },
       });
     },

@@ -12,7 +12,7 @@ import { images } from '../../../api/generated/resources.ts';
 import { mastersGroup } from '../../../api/names.ts';
 import { parseCertificate } from '../../../api/access/trusted-certificate.ts';
 import { requestOnce, withQuery } from '../../../runtime/request.ts';
-import { sendContent } from '../../../runtime/send-content.ts';
+import { sendStreamingRequest } from '../../../runtime/send-streaming-request.ts';
 import { uploadDisk } from '../../../restore/apply/stage-disk.ts';
 
 const answerMs = 30_000;
@@ -66,7 +66,7 @@ export async function pullImage(call: Call, source: Body, cached?: true): Promis
   const late = new AbortController();
   const cancel = call.clock.after(answerMs, () => late.abort(new Error(`${server} did not answer`)));
   const path = locate(`${encodeURIComponent(fingerprint)}/export`);
-  const answer = await sendContent(
+  const answer = await sendStreamingRequest(
     endpoint,
     { method: 'GET', path },
     AbortSignal.any([call.signal, late.signal]),

@@ -8,7 +8,7 @@ import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../../api/storage/snapshot-names.ts';
 import { asObject, parseJson, valueAt } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
-import { showConfig } from '../../../lxd/views/config-view.ts';
+import { toLxdConfig } from '../../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call } from '../../call.ts';
@@ -75,7 +75,7 @@ export function viewVolume(volume: StorageVolume, users: readonly UsedByEntry[] 
     type: 'custom',
     description: spec.description ?? '',
     pool: spec.pool,
-    config: showConfig(volumeRules, volume),
+    config: toLxdConfig(volumeRules, volume),
     content_type: spec.contentType ?? 'filesystem',
     location: status?.member ?? '',
     project: metadata.namespace,
@@ -92,7 +92,7 @@ export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
     ...viewVolume(volume),
     name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`,
     description,
-    config: showConfig(volumeRules, { ...volume, spec: { ...volume.spec, config } }),
+    config: toLxdConfig(volumeRules, { ...volume, spec: { ...volume.spec, config } }),
     expires_at: guard === shortHashOfField(expiresAt) ? String(written) : expiresAt,
     created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
   };

@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, readProjectName, requireFreeName 
 import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
-import { create, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { createObject, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsedByEntries, usedByOf } from '../users.ts';
 import { createVolume, moveVolume } from './create-volume.ts';
 import {
@@ -252,7 +252,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
     description: body.text('description'),
   } as const;
   body.finish();
-  const snapshot = await create(call, snapshots, { name }, { spec });
+  const snapshot = await createObject(call, snapshots, { name }, { spec });
   return call.startOperation({
     description: 'Creating storage volume snapshot',
     resources: {

@@ -5,7 +5,7 @@ import { loadAll } from 'js-yaml';
 import { createAuthorizer, type Authorizer } from '../../../../src/apiserver/authz/authorizer.ts';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
 import { findUncoveredPermissions } from '../../../../src/apiserver/authz/find-uncovered-permissions.ts';
-import { buildInstanceRules, findRole } from '../../../../src/cli/auth/ready-roles.ts';
+import { buildInstanceRules, findRole } from '../../../../src/cli/auth/predefined-roles.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { readDefinitions } from '../../../support/kinds.ts';
 

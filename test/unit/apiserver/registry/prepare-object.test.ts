@@ -10,7 +10,7 @@ import {
 import type { ResourceKind } from '../../../../src/apiserver/registry/resource-kind.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
 import type { ServedKind } from '../../../../src/apiserver/schema/served-kind.ts';
-import { createTabulator } from '../../../../src/apiserver/table/table.ts';
+import { createTableBuilder } from '../../../../src/apiserver/table/table.ts';
 import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const now = Date.parse('2026-01-01T00:00:00Z');
@@ -27,7 +27,7 @@ function buildResourceKind(differences: Partial<ServedKind> = {}): ResourceKind 
     prefix: '/registry/x.io/foos/',
     ...versions,
     codec: createObjectCodec(kindSchema, versions),
-    tabulator: createTabulator(served),
+    tabulator: createTableBuilder(served),
   };
 }
 

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { builtInKinds } from '../../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import type { ServedKind } from '../../../../src/apiserver/schema/served-kind.ts';
-import { createTabulator, parseIncludeObject } from '../../../../src/apiserver/table/table.ts';
+import { createTableBuilder, parseIncludeObject } from '../../../../src/apiserver/table/table.ts';
 import { buildKind } from '../../../support/apiserver/build-kind.ts';
 
 const request = { includeObject: 'None', apiVersion: 'meta.k8s.io/v1', now: 60_000 } as const;
 const metadata = { name: 'a', resourceVersion: '7', creationTimestamp: '1970-01-01T00:00:30Z' };
 
 function cellsOf(kind: ServedKind, object: Record<string, unknown>): unknown {
-  const table = createTabulator(kind).table([object], {}, request);
+  const table = createTableBuilder(kind).table([object], {}, request);
   return (table['rows'] as { cells: unknown[] }[])[0]?.cells;
 }
 
 describe('apiserver/table/table', () => {
   it('shows name and age where a kind declares no columns', () => {
-    const table = createTabulator(buildKind({})).table([{ metadata }], { resourceVersion: '9' }, request);
+    const table = createTableBuilder(buildKind({})).table([{ metadata }], { resourceVersion: '9' }, request);
     const heads = (table['columnDefinitions'] as { name: string; type: string; format: string }[]).map(
       ({ name, type, format }) => [name, type, format],
     );
@@ -84,7 +84,7 @@ describe('apiserver/table/table', () => {
   }
 
   it('sends columns only with the first event of a watch', () => {
-    const tabulator = createTabulator(buildKind({}));
+    const tabulator = createTableBuilder(buildKind({}));
     const [first, second] = [true, false].map((isFirst) =>
       tabulator.watchTable({ metadata }, isFirst, request),
     );
@@ -96,14 +96,14 @@ describe('apiserver/table/table', () => {
   it('includes as much of the object in each row as the client requests', () => {
     const object = { apiVersion: 'x.io/v1', kind: 'Foo', metadata, spec: {} };
     const added = (['None', 'Object', 'Metadata'] as const).map((includeObject) => {
-      const table = createTabulator(buildKind({})).table([object], {}, { ...request, includeObject });
+      const table = createTableBuilder(buildKind({})).table([object], {}, { ...request, includeObject });
       return (table['rows'] as { object: unknown }[])[0]?.object;
     });
     const partial = { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1', metadata };
     assert.deepEqual(added, [null, object, partial]);
     const owned = { ...object, metadata: { ...metadata, managedFields: [{ manager: 'm' }] } };
     const options = { ...request, includeObject: 'Metadata', hidesOwners: true } as const;
-    const table = createTabulator(buildKind({})).table([owned], {}, options);
+    const table = createTableBuilder(buildKind({})).table([owned], {}, options);
     assert.deepEqual((table['rows'] as { object: unknown }[])[0]?.object, partial);
     assert.equal(parseIncludeObject(undefined), 'Metadata');
     assert.throws(() => parseIncludeObject('All'), { message: 'unrecognized includeObject value: "All"' });

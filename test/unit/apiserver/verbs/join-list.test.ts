@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { createObjectCodec, decodeCacheSize } from '../../../../src/apiserver/registry/object-codec.ts';
 import type { ResourceKind } from '../../../../src/apiserver/registry/resource-kind.ts';
 import { compileKindSchema } from '../../../../src/apiserver/schema/kind-schema.ts';
-import { createTabulator } from '../../../../src/apiserver/table/table.ts';
+import { createTableBuilder } from '../../../../src/apiserver/table/table.ts';
 import {
   encodeListFromStoredBytes,
   encodeTableFromStoredBytes,
@@ -32,7 +32,7 @@ function buildFoos(storedApiVersion = apiVersion): ResourceKind {
     apiVersion,
     storedApiVersion,
     codec: createObjectCodec(schema, { apiVersion, storedApiVersion }),
-    tabulator: createTabulator(served),
+    tabulator: createTableBuilder(served),
   };
 }
 

@@ -7,7 +7,7 @@ import { formatHeaders } from '../../../../src/base/tar/format-headers.ts';
 import { tarEnd, tarPadding } from '../../../../src/base/tar/header.ts';
 import { readEntries } from '../../../../src/base/tar/read-entries.ts';
 import { unshiftOwnerIds, withAclsAsAttributes } from '../../../../src/cli/import/owners.ts';
-import { keepTemplates } from '../../../../src/cli/import/lxd/split-disks.ts';
+import { preserveImageTemplates } from '../../../../src/cli/import/lxd/split-disks.ts';
 import { parseLxdIndex, readIdRanges } from '../../../../src/cli/import/lxd/parse-index.ts';
 import { parsePctConfig } from '../../../../src/cli/import/parse-pct-config.ts';
 import { Readable } from 'node:stream';
@@ -88,10 +88,13 @@ describe('the index of an export of LXD or Incus', () => {
       ['metadata.yaml', metadata],
       ['templates/t', ''],
     ]);
-    assert.deepEqual(keepTemplates(files, true, (_, which) => left.push(which)).described.templates, {
-      '/etc/hosts': { template: 't', when: ['copy'] },
-      '/etc/hostname': { template: 't', when: ['create', 'copy'] },
-    });
+    assert.deepEqual(
+      preserveImageTemplates(files, true, (_, which) => left.push(which)).described.templates,
+      {
+        '/etc/hosts': { template: 't', when: ['copy'] },
+        '/etc/hostname': { template: 't', when: ['create', 'copy'] },
+      },
+    );
     assert.deepEqual(left, ['that for /x']);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { evaluateAdmission, type VoterSpace } from '../../../../src/consensus/space/admission.ts';
+import { evaluateDiskSpaceAdmission, type VoterSpace } from '../../../../src/consensus/space/admission.ts';
 import type { DiskLevel } from '../../../../src/consensus/space/disk-level.ts';
 
 type Level = DiskLevel | 'gone';
@@ -34,7 +34,7 @@ describe('consensus/space/admission', () => {
   for (const [[own = 'ok', ...others], level, short, successors = []] of cases) {
     it(`derives the disk space level ${level} from voters whose disks are ${[own, ...others].join(', ')}`, () => {
       const all = others.map((one, index) => voter(one, index + 1));
-      assert.deepEqual(evaluateAdmission(voter(own, 0), all), { level, short, successors });
+      assert.deepEqual(evaluateDiskSpaceAdmission(voter(own, 0), all), { level, short, successors });
     });
   }
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ConsensusError, isConsensusError } from '../../../../src/consensus/consensus-error.ts';
 import {
-  TargetHolder,
+  CommitTargetHolder,
   type CommitTarget,
   createLeadershipView,
 } from '../../../../src/consensus/store/commit-target.ts';
@@ -20,7 +20,7 @@ const committed: CommitResult = { kind: 'committed', revision: 1 };
 class Bench {
   readonly clock = new FakeClock();
   readonly state = new StoreState(() => 0);
-  readonly targets = new TargetHolder(this.clock);
+  readonly targets = new CommitTargetHolder(this.clock);
   readonly store = new ReplicatedStore({
     clock: this.clock,
     state: this.state,

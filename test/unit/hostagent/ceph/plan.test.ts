@@ -14,7 +14,7 @@ import {
 } from '../../../../src/hostagent/ceph/plan.ts';
 import {
   isSafeToRestartDaemon,
-  summarize,
+  summarizeCephState,
   type CephState,
 } from '../../../../src/hostagent/ceph/read-report.ts';
 import { buildCeph, buildCephDisk } from '../../../support/build-objects.ts';
@@ -174,7 +174,7 @@ describe('hostagent/ceph: the actions planned by the member that manages Ceph', 
     ],
   ] as const)
     it(`decides whether Ceph is idle when ${what} is missing`, () => {
-      assert.deepEqual([isSafeToRestartDaemon(state), summarize(state).data], want);
+      assert.deepEqual([isSafeToRestartDaemon(state), summarizeCephState(state).data], want);
     });
 });
 

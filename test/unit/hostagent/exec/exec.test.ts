@@ -7,7 +7,7 @@ import {
 } from '../../../../src/hostagent/exec/broker-protocol.ts';
 import { describeCommand } from '../../../../src/hostagent/exec/command.ts';
 import { toCommandError } from '../../../../src/hostagent/exec/command-error.ts';
-import { withRevert } from '../../../../src/hostagent/exec/revert.ts';
+import { withUndoOnFailure } from '../../../../src/hostagent/exec/undo-stack.ts';
 
 const command = { program: 'ip', args: ['link', 'show', 'a b'], timeoutMs: 500 };
 
@@ -121,7 +121,7 @@ describe('hostagent/exec/broker-protocol', () => {
 describe('hostagent/exec/revert', () => {
   const runWith = async (fails: boolean): Promise<readonly string[]> => {
     const done: string[] = [];
-    await withRevert((revert) => {
+    await withUndoOnFailure((revert) => {
       revert.add(() => Promise.reject(new Error('an undo that fails')));
       for (const step of ['one', 'two']) {
         revert.add(() => Promise.resolve(void done.push(step)));

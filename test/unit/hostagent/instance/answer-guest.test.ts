@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { answerGuest } from '../../../../src/hostagent/instance/lxc/guest-socket/answer-guest.ts';
+import { handleGuestApiRequest } from '../../../../src/hostagent/instance/lxc/guest-socket/guest-api.ts';
 
 describe('the guest socket', () => {
   const data = { config: { 'user.a b': 'c' }, devices: { root: { type: 'disk' } } };
@@ -18,11 +18,11 @@ describe('the guest socket', () => {
     ['PATCH', '/1.0', 405, 'the guest API is read-only\n'],
   ] as const) {
     it(`answers ${method} ${url} with ${status}`, () => {
-      assert.partialDeepStrictEqual(answerGuest(method, url, { data, seed }), { status, body });
+      assert.partialDeepStrictEqual(handleGuestApiRequest(method, url, { data, seed }), { status, body });
     });
   }
 
   it('shows nothing once it is turned off', () => {
-    assert.equal(answerGuest('GET', '/1.0/meta-data', { data: undefined, seed }).status, 403);
+    assert.equal(handleGuestApiRequest('GET', '/1.0/meta-data', { data: undefined, seed }).status, 403);
   });
 });

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
-import { findUpdate } from '../../../../src/hostagent/instance/disk/follow-image.ts';
+import { findImageUpdate } from '../../../../src/hostagent/instance/disk/follow-image.ts';
 
 describe('hostagent/instance: findUpdate', () => {
   const follows = { rebuildOnImageUpdate: true };
   const disk = { isMade: true, imageDigest: 'sha256:old' };
   const image = { imageDigest: 'sha256:new' };
 
-  it("returns the image's new version", () => assert.equal(findUpdate(follows, disk, image), 'sha256:new'));
+  it("returns the image's new version", () =>
+    assert.equal(findImageUpdate(follows, disk, image), 'sha256:new'));
 
-  const kept: readonly (readonly [string, ...Parameters<typeof findUpdate>])[] = [
+  const kept: readonly (readonly [string, ...Parameters<typeof findImageUpdate>])[] = [
     ['that does not ask', {}, disk, image],
     ['that is up to date', follows, { ...disk, ...image }, image],
     ['whose Image is gone', follows, disk, {}],
@@ -18,5 +19,5 @@ describe('hostagent/instance: findUpdate', () => {
     ['whose disk is being made', follows, { ...disk, isMade: false }, image],
   ];
   for (const [name, ...given] of kept)
-    it(`returns no update for an instance ${name}`, () => assert.equal(findUpdate(...given), undefined));
+    it(`returns no update for an instance ${name}`, () => assert.equal(findImageUpdate(...given), undefined));
 });

@@ -5,7 +5,7 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { InstanceObservation } from '../../../../src/hostagent/instance/driver.ts';
 import { checkLiveness } from '../../../../src/hostagent/instance/liveness/check-liveness.ts';
 import { LivenessProbes } from '../../../../src/hostagent/instance/liveness/liveness-probes.ts';
-import type { Pass } from '../../../../src/hostagent/instance/pass.ts';
+import type { InstanceReconcileState } from '../../../../src/hostagent/instance/reconcile-state.ts';
 import { buildCondition, type Differences } from '../../../support/build-objects.ts';
 import { buildRunning } from '../../../support/controllers/maintenance-world.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
@@ -32,7 +32,7 @@ function setUp() {
         stored: buildRunning('web', { spec: { liveness: { port: 80 }, ...spec }, ...(status && { status }) }),
         observed: { state: 'Running', startedAtMs, isFrozen: false, ...seen },
         world: { getProfile: () => undefined },
-      } as unknown as Pass; // all that is read
+      } as unknown as InstanceReconcileState; // all that is read
       checkLiveness({ clock, liveness }, pass);
       if (pass.livenessFailure !== undefined) return second;
       await setImmediate();

@@ -43,7 +43,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/instance/remove-instance.ts': [trash, copy, helper, helper],
   'hostagent/instance/strays/reconcile-strays.ts': ['`muster stray discard`', copy],
   'hostagent/instance/strays/trash-stray.ts': [trash],
-  'hostagent/move/arrive.ts': [copy],
+  'hostagent/move/incoming-move.ts': [copy],
   'hostagent/move/promote-copy-to-root-disk.ts': [copy],
   'hostagent/move/spare-disk.ts': [copy, helper],
   'hostagent/move/take-over-disk.ts': [copy],
@@ -64,7 +64,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/volume/volume-copies.ts': [trash, copy],
   'operations/advance-operation.ts': [failed],
   'restore/reconcile-restores.ts': [failed],
-  'restore/run-reception.ts': [failed],
+  'restore/receive-instance.ts': [failed],
 };
 
 describe("trash: the calls that destroy a user's data", () => {

@@ -7,7 +7,7 @@ import type { Member, MemberStatusCeph } from '../../../../src/api/generated/mem
 import { forceRemovalAnnotation, inUseFinalizer } from '../../../../src/api/names.ts';
 import { listCephDisksAndMonitorsOn } from '../../../../src/api/storage/ceph.ts';
 import type { CephDeps } from '../../../../src/reconcilers/ceph/ceph-view.ts';
-import { diskFinalizer, diskReady } from '../../../../src/reconcilers/ceph/disk.ts';
+import { diskFinalizerStep, diskReadyStep } from '../../../../src/reconcilers/ceph/disk.ts';
 import {
   healthyConditionStep,
   readyConditionStep,
@@ -250,7 +250,7 @@ describe('reconcilers/ceph: a disk', () => {
     [statusOf({ osds: [{ id: 0, uid: 'a1', state: 'Down' }] }), member('a'), /Down/],
   ] as const)
     it(`reports a status that matches ${want.source}`, async () => {
-      assert.match(await runStep(diskReady, buildCephDisk('a1'), deps(status, holder)), want);
+      assert.match(await runStep(diskReadyStep, buildCephDisk('a1'), deps(status, holder)), want);
     });
 
   for (const [what, status, holder, isForced, want] of [
@@ -283,9 +283,9 @@ describe('reconcilers/ceph: a disk', () => {
         finalizers: [inUseFinalizer],
         status: { osd: 0 },
       });
-      await runStep(diskFinalizer, draft, deps(status, holder));
+      await runStep(diskFinalizerStep, draft, deps(status, holder));
       assert.equal(draft.metadata.finalizers?.length, want === undefined ? 0 : 1);
-      assert.match(await runStep(diskReady, draft, deps(status, holder)), want ?? /it is gone/);
+      assert.match(await runStep(diskReadyStep, draft, deps(status, holder)), want ?? /it is gone/);
     });
 });
 

@@ -9,7 +9,7 @@ import type { Cluster } from '../../../../src/api/generated/cluster.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { musterApiVersion } from '../../../../src/api/meta.ts';
 import {
-  caRotation,
+  caRotationStep,
   decideRotation,
   type NextRotationAction,
 } from '../../../../src/reconcilers/cluster/ca-rotation.ts';
@@ -153,7 +153,7 @@ describe('reconcilers/cluster/ca-rotation', () => {
 
   async function run(exchange: PublicRotationState | undefined, members: readonly string[]) {
     const made: NextRotationAction[] = [];
-    const outcome = await caRotation.run(
+    const outcome = await caRotationStep.run(
       emptyCluster(),
       {
         exchange: () => exchange,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { expiry } from '../../../../src/reconcilers/image/expiry.ts';
+import { imageExpiryStep } from '../../../../src/reconcilers/image/expiry.ts';
 import { buildCondition, buildImage, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/image/expiry', () => {
@@ -21,7 +21,7 @@ describe('reconcilers/image/expiry', () => {
         spec,
         status: { conditions: [buildCondition('InUse', { status: inUse })] },
       });
-      await runStep(expiry, image, {
+      await runStep(imageExpiryStep, image, {
         nowMs: () => Date.parse('2026-01-11T00:00:00Z'),
         cacheExpiryDays: () => days,
         isAwaited: () => isAwaited === true,

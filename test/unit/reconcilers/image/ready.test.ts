@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../src/api/generated/image.ts';
-import { ready } from '../../../../src/reconcilers/image/ready.ts';
+import { imageReadyStep } from '../../../../src/reconcilers/image/ready.ts';
 import { buildCondition, buildImage, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/image/ready', () => {
@@ -48,7 +48,7 @@ describe('reconcilers/image/ready', () => {
   ];
   for (const { name, status, lacksMember, want } of cases) {
     it(name, async () => {
-      const outcome = await runStep(ready, buildImage('busybox', { status: { ...status } }), {
+      const outcome = await runStep(imageReadyStep, buildImage('busybox', { status: { ...status } }), {
         hasMember: () => lacksMember !== true,
       });
       assert.equal(outcome, want);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Image } from '../../../../src/api/generated/image.ts';
-import { replicas } from '../../../../src/reconcilers/image/replicas.ts';
+import { imageReplicasStep } from '../../../../src/reconcilers/image/replicas.ts';
 import { buildImage, runStep } from '../../../support/build-objects.ts';
 
 const all = ['a', 'b', 'c', 'd', 'e'];
@@ -84,7 +84,7 @@ describe('reconcilers/image/replicas', () => {
   for (const { name, online = all, members = all, using = [], minimum = 3, copies, wanted, want } of cases) {
     it(name, async () => {
       const image = buildImage('busybox', { status: { members: ready(...copies), wantedMembers: wanted } });
-      const outcome = await runStep(replicas, image, {
+      const outcome = await runStep(imageReplicasStep, image, {
         listOnlineMembers: () => online,
         hasMember: (member) => members.includes(member),
         listUsingMembers: () => using,
@@ -108,7 +108,7 @@ describe('reconcilers/image/replicas', () => {
       const image = buildImage('busybox', {
         status: { members: ready('a', 'b'), wantedMembers: ['a', 'b'] },
       });
-      await runStep(replicas, image, {
+      await runStep(imageReplicasStep, image, {
         listOnlineMembers: () => online,
         hasMember: () => true,
         isWitness: (name) => name === 'a',
@@ -127,7 +127,7 @@ describe('reconcilers/image/replicas', () => {
     };
     const choose = async (uid: string): Promise<string> => {
       const image = buildImage('busybox', { uid, status: { members: ready('a') } });
-      await runStep(replicas, image, deps);
+      await runStep(imageReplicasStep, image, deps);
       return image.status.wantedMembers?.join(' ') ?? '';
     };
     assert.equal(await choose('one'), await choose('one'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import { deletionStatusStep, findStatusDeferralMs } from '../../../../src/reconcilers/instance/deletion.ts';
-import { finalizer } from '../../../../src/reconcilers/instance/finalizer.ts';
+import { instanceFinalizerStep } from '../../../../src/reconcilers/instance/finalizer.ts';
 import { buildCondition, buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
 const ours = 'muster.dev/instance';
@@ -49,7 +49,7 @@ describe('reconcilers/instance/deletion', () => {
         members.find(({ metadata }) => metadata.name === wanted);
       const outcome = await runStep(deletionStatusStep, instance, { getMember });
       const hasMember = (wanted: string): boolean => getMember(wanted) !== undefined;
-      await runStep(finalizer, instance, { hasMember });
+      await runStep(instanceFinalizerStep, instance, { hasMember });
       assert.deepEqual([outcome, instance.metadata.finalizers], [want, keeps]);
     });
   }

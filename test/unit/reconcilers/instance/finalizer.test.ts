@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { finalizer } from '../../../../src/reconcilers/instance/finalizer.ts';
+import { instanceFinalizerStep } from '../../../../src/reconcilers/instance/finalizer.ts';
 import { buildInstance, runStep } from '../../../support/build-objects.ts';
 
 const ours = 'muster.dev/instance';
@@ -45,7 +45,7 @@ describe('reconcilers/instance/finalizer', () => {
         ...(given === undefined ? {} : { finalizers: given }),
         status: on === undefined ? {} : { member: on },
       });
-      await runStep(finalizer, draft, {
+      await runStep(instanceFinalizerStep, draft, {
         hasMember: (member) => member === 'a',
       });
       assert.deepEqual(draft.metadata.finalizers, want);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { move, retryMove } from '../../../../src/reconcilers/instance/move.ts';
+import { moveStep, retryMoveStep } from '../../../../src/reconcilers/instance/move.ts';
 import { withMoveProgress } from '../../../../src/reconcilers/move/describe.ts';
 import type { MoveDeps } from '../../../../src/reconcilers/move/move-deps.ts';
 import { settled } from '../../../../src/reconcilers/step.ts';
@@ -64,7 +64,7 @@ describe('reconcilers/instance/move', () => {
       ['c', 'c'],
     ] as const) {
       const web = build('b', { ...at('Copied'), standby: { member, pool: 'local' } });
-      await move.run(web, deps, neverAborted);
+      await moveStep.run(web, deps, neverAborted);
       assert.equal(web.status.standby?.member, want);
     }
   });
@@ -175,7 +175,7 @@ describe('reconcilers/instance/move', () => {
   for (const [name, wanted, before, want] of cases) {
     it(name, async () => {
       const draft = build(wanted, before);
-      await runStep(move, draft, deps);
+      await runStep(moveStep, draft, deps);
       const { member, epoch, move: current, lastMove, arrivedEpoch } = draft.status;
       const words = [[member, epoch].join('@'), current?.phase, current?.to, lastMove?.result];
       assert.equal(words.filter((word) => word !== undefined).join(' '), want);
@@ -185,7 +185,7 @@ describe('reconcilers/instance/move', () => {
 
   it('hands a run lease over with the instance, for the target to claim', async () => {
     const draft = build('b', { ...at('Copied'), runLease: { epoch: 1, heldBy: 'Guard' } });
-    await runStep(move, draft, deps);
+    await runStep(moveStep, draft, deps);
     assert.deepEqual(draft.status.runLease, { epoch: 2, unclaimed: true });
   });
 
@@ -193,7 +193,7 @@ describe('reconcilers/instance/move', () => {
     const run = async (rawDisk: boolean) => {
       const draft = build('b', { state: 'Running', sharedPool: 'common', rawDisk: true });
       draft.spec.migration = { stateful: true };
-      await runStep(move, draft, { ...deps, listShared: () => [buildVolume('data', { rawDisk })] });
+      await runStep(moveStep, draft, { ...deps, listShared: () => [buildVolume('data', { rawDisk })] });
       return draft.status;
     };
     const { phase, live, sharedVolumes } = (await run(true)).move ?? {};
@@ -208,7 +208,7 @@ describe('reconcilers/instance/move', () => {
     ] as const) {
       const conditions = [buildCondition('Running'), buildCondition('Prepared', { reason })];
       const draft = build('b', { ...handedOver, conditions });
-      await runStep(move, draft, deps);
+      await runStep(moveStep, draft, deps);
       assert.equal(draft.status.lastMove?.result, want);
     }
   });
@@ -217,7 +217,7 @@ describe('reconcilers/instance/move', () => {
     const run = async (more: InstanceStatus) => {
       const draft = build('b', { state: 'Running', sharedPool: 'common', ...more });
       draft.spec.migration = { stateful: true };
-      await runStep(move, draft, deps);
+      await runStep(moveStep, draft, deps);
       return draft.status;
     };
     assert.match(
@@ -258,7 +258,7 @@ describe('reconcilers/instance/move', () => {
     const run = async (status: InstanceStatus) => {
       const draft = build('b', status);
       draft.spec.migration = { stateful: true };
-      await runStep(move, draft, deps);
+      await runStep(moveStep, draft, deps);
       return draft.status;
     };
     assert.partialDeepStrictEqual((await run({ state: 'Frozen' })).move, { live: true, phase: 'Stopping' });
@@ -276,7 +276,7 @@ describe('reconcilers/instance/move', () => {
       const source = buildMember('a', { spec: { evacuated: true, evacuation: { mode } } });
       const getMember = (name: string) => (name === 'a' ? source : deps.getMember(name));
       const draft = build('b', { state: 'Running', ...status });
-      await runStep(move, draft, { ...deps, getMember, movesLive: () => true });
+      await runStep(moveStep, draft, { ...deps, getMember, movesLive: () => true });
       return draft.status.move?.phase;
     };
     assert.equal(await run('auto', at('Finishing', { live: true })), 'Finishing');
@@ -290,7 +290,7 @@ describe('reconcilers/instance/move', () => {
     const run = async (status: InstanceStatus, clusterGroup = 'far') => {
       const draft = build(undefined, status);
       draft.spec.placement = { clusterGroup };
-      await runStep(move, draft, deps);
+      await runStep(moveStep, draft, deps);
       return [draft.status.move?.to, draft.status.clusterGroup];
     };
     assert.deepEqual(await run({ clusterGroup: 'default' }), ['d', undefined]);
@@ -304,7 +304,7 @@ describe('reconcilers/instance/move', () => {
     const volumes = [{ name: 'data', uid: 'uid-data', epoch: 0 }];
     const run = async (status: InstanceStatus, volume = buildVolume('data')) => {
       const draft = build('b', status);
-      await runStep(move, draft, { ...deps, listCarried: () => [volume], getVolume: () => volume });
+      await runStep(moveStep, draft, { ...deps, listCarried: () => [volume], getVolume: () => volume });
       return draft.status.move;
     };
     assert.partialDeepStrictEqual(await run(at('Copied')), { phase: 'Copying', volumes });
@@ -317,7 +317,7 @@ describe('reconcilers/instance/move', () => {
   it('restarts a live VM with volumes only where an evacuation would stop it otherwise', async () => {
     const run = async (reason: Move['reason']) => {
       const draft = build('b', { ...at(undefined, { reason }), state: 'Running' });
-      await runStep(move, draft, {
+      await runStep(moveStep, draft, {
         ...deps,
         movesLive: () => true,
         listCarried: () => [buildVolume('data')],
@@ -330,11 +330,11 @@ describe('reconcilers/instance/move', () => {
 
   it('lets the target try to start an instance before it moves again', async () => {
     const draft = build('b', at('Copied'));
-    await runStep(move, draft, deps);
+    await runStep(moveStep, draft, deps);
     draft.spec.placement = { member: 'c' };
     const after = async (seconds: number, more: InstanceStatus = {}) => {
       const later = structuredClone({ ...draft, status: { ...draft.status, ...more } });
-      await runStep(move, later, { ...deps, nowMs: () => Date.parse(now) + seconds * 1_000 });
+      await runStep(moveStep, later, { ...deps, nowMs: () => Date.parse(now) + seconds * 1_000 });
       return [later.status.move?.to, later.status.arrivedEpoch];
     };
     assert.deepEqual(await after(29), ['b', undefined]);
@@ -342,20 +342,23 @@ describe('reconcilers/instance/move', () => {
     assert.deepEqual(await after(30), ['c', undefined]);
     assert.deepEqual(await after(-3_600), ['c', undefined]);
     const soon = { ...deps, nowMs: () => Date.parse(now) + 10_000 };
-    assert.partialDeepStrictEqual(await retryMove.run(draft, soon, neverAborted), { recheckMs: 20_000 });
+    assert.partialDeepStrictEqual(await retryMoveStep.run(draft, soon, neverAborted), { recheckMs: 20_000 });
   });
 
   it('requeues when the retry of a failed move is due', async () => {
     assert.partialDeepStrictEqual(
-      await retryMove.run(build('b', failed('2026-01-01T00:56:00Z')), deps, neverAborted),
+      await retryMoveStep.run(build('b', failed('2026-01-01T00:56:00Z')), deps, neverAborted),
       { recheckMs: 60_000 },
     );
-    assert.equal(await runStep(retryMove, build('a', failed(now)), deps), 'settled');
+    assert.equal(await runStep(retryMoveStep, build('a', failed(now)), deps), 'settled');
   });
 
   it('reserves capacity on the target before the next instance asks for it', async () => {
     const assumed = new Map<string, string>();
-    await runStep(move, build('b', {}), { ...deps, assume: (key, member) => void assumed.set(key, member) });
+    await runStep(moveStep, build('b', {}), {
+      ...deps,
+      assume: (key, member) => void assumed.set(key, member),
+    });
     assert.deepEqual([...assumed], [['default/web', 'b']]);
   });
 
@@ -368,7 +371,7 @@ describe('reconcilers/instance/move', () => {
   ] as const) {
     it(name, async () => {
       const web = build('b', { ...at('Copied', { pool }), sharedPool, spareDisk: { member, pool: claimed } });
-      await move.run(web, { ...deps, findNewPool: () => named }, neverAborted);
+      await moveStep.run(web, { ...deps, findNewPool: () => named }, neverAborted);
       const { status } = web;
       assert.equal(
         [status.member, status.sharedPool, status.spareDisk?.member, status.spareDisk?.pool].join(),

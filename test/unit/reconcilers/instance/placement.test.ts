@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { placement } from '../../../../src/reconcilers/instance/placement.ts';
+import { instancePlacementStep } from '../../../../src/reconcilers/instance/placement.ts';
 import { buildCondition, buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -15,7 +15,7 @@ function start() {
   const run = async (differences: Differences<Instance>) => {
     const draft = buildInstance('web', differences);
     world.instances.put(structuredClone(draft));
-    const outcome = await runStep(placement, draft, {
+    const outcome = await runStep(instancePlacementStep, draft, {
       findPlace: world.findPlace,
       findStray: (one) => world.ledger.findStray(one),
       listUnreported: () => world.ledger.listUnreported(),

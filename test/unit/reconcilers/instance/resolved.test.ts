@@ -5,7 +5,10 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import type { Profile } from '../../../../src/api/generated/profile.ts';
 import type { StoragePool } from '../../../../src/api/generated/storage-pool.ts';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
-import { resolveReferencesStep, type Lookup } from '../../../../src/reconcilers/instance/resolved.ts';
+import {
+  resolveReferencesStep,
+  type ReferenceLookup,
+} from '../../../../src/reconcilers/instance/resolved.ts';
 import {
   buildCondition,
   buildImage,
@@ -25,7 +28,7 @@ const busybox = buildImage('busybox', { status: { members: [{ name: 'a', state: 
 const nowhere = buildImage('busybox');
 const defaultProfile = buildProfile('default', { spec: { devices: { root, eth0: nic } } });
 
-function lookup<T extends KubernetesObject>(...objects: readonly T[]): Lookup<T> {
+function lookup<T extends KubernetesObject>(...objects: readonly T[]): ReferenceLookup<T> {
   return {
     get: (name) => objects.find(({ metadata }) => metadata.name === name),
     listNames: () => objects.map(({ metadata }) => metadata.name),

@@ -6,7 +6,7 @@ import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import { buildReplica, hashTemplate } from '../../../../src/api/instance/instance-set.ts';
 import { updateReplica } from '../../../../src/api/instance/update-replica.ts';
 import { planStep } from '../../../../src/reconcilers/instanceset/plan-step.ts';
-import type { Write } from '../../../../src/reconcilers/instanceset/rollout-step.ts';
+import type { RolloutWrite } from '../../../../src/reconcilers/instanceset/rollout-step.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 import { buildReplicas, buildSet } from '../../../support/controllers/instance-sets.ts';
 
@@ -61,7 +61,7 @@ class World {
     return `${this.reason}, ${[...each].join(' ')}, ${this.snapshots.size} snapshots`;
   }
 
-  #apply({ verb, object }: Write): void {
+  #apply({ verb, object }: RolloutWrite): void {
     const { name } = object.metadata;
     if (object.kind === 'Snapshot') {
       const snapshot = object as Snapshot;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { apiError } from '../../../../src/api/api-error.ts';
 import type { InstanceSetSpec } from '../../../../src/api/generated/instance-set.ts';
 import { hashTemplate } from '../../../../src/api/instance/instance-set.ts';
-import { replicas, type ReplicasDeps } from '../../../../src/reconcilers/instanceset/replicas.ts';
+import { replicasStep, type ReplicasDeps } from '../../../../src/reconcilers/instanceset/replicas.ts';
 import { recordRevisions } from '../../../../src/reconcilers/instanceset/plan-step.ts';
 import { buildCondition, runStep } from '../../../support/build-objects.ts';
 import { buildReplicas, buildSet } from '../../../support/controllers/instance-sets.ts';
@@ -13,7 +13,7 @@ const signs = { create: '+', delete: '-', update: '~' };
 async function run(given: string, spec: Partial<InstanceSetSpec> = {}, deps: Partial<ReplicasDeps> = {}) {
   const writes: string[] = [];
   const set = buildSet(spec);
-  const outcome = await runStep(replicas, set, {
+  const outcome = await runStep(replicasStep, set, {
     listOwned: () => buildReplicas(given),
     listOrphans: () => [],
     isCurrent: () => Promise.resolve(true),

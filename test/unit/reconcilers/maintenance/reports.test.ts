@@ -6,10 +6,13 @@ import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
 import {
   computeReviewPlanStep,
-  expiry,
+  reviewExpiryStep,
   type ReviewDeps,
 } from '../../../../src/reconcilers/maintenance/review.ts';
-import { describeMaintenance, evacuationProgress } from '../../../../src/reconcilers/member/evacuation.ts';
+import {
+  describeMaintenance,
+  evacuationProgressStep,
+} from '../../../../src/reconcilers/member/evacuation.ts';
 import { buildCondition, buildMember, runStep } from '../../../support/build-objects.ts';
 import {
   buildBudget,
@@ -93,8 +96,8 @@ describe('reconcilers/maintenance: what is reported', () => {
     const status = { conditions: [buildCondition('Ready', { message: 'then' })] };
     const review = { ...buildReview({ action: 'Rebalance' }), status };
     assert.equal(await runStep(computeReviewPlanStep, review, deps), 'settled: then');
-    assert.equal(await runStep(expiry, review, deps), 'settled');
-    await assert.rejects(runStep(expiry, buildReview(review.spec, 49), deps), /removed/);
+    assert.equal(await runStep(reviewExpiryStep, review, deps), 'settled');
+    await assert.rejects(runStep(reviewExpiryStep, buildReview(review.spec, 49), deps), /removed/);
   });
 
   for (const [name, evacuated, databaseRole, want] of [
@@ -107,7 +110,7 @@ describe('reconcilers/maintenance: what is reported', () => {
     it(`member ${name}, a ${databaseRole}, is ${want ?? 'in service'}`, async () => {
       const member = buildMember(name, { spec: { evacuated } });
       member.status.databaseRole = databaseRole;
-      await runStep(evacuationProgress, member, { planOf: (one: Member) => planMember(one, deps) });
+      await runStep(evacuationProgressStep, member, { planOf: (one: Member) => planMember(one, deps) });
       assert.equal(describeMaintenance(member, true)?.state, want);
     });
   }

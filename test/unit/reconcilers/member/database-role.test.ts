@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { databaseRole, type DatabaseNodeView } from '../../../../src/reconcilers/member/database-role.ts';
+import { databaseRoleStep, type DatabaseNodeView } from '../../../../src/reconcilers/member/database-role.ts';
 import { buildMember, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/member/database-role', () => {
@@ -29,7 +29,7 @@ describe('reconcilers/member/database-role', () => {
   for (const { name, node, roles } of cases) {
     it(name, async () => {
       const member = buildMember('a', { spec: { roles: ['ovn-chassis'] } });
-      await runStep(databaseRole, member, { nodeOf: () => node });
+      await runStep(databaseRoleStep, member, { nodeOf: () => node });
       assert.deepEqual(
         [member.status.roles, member.status.id, member.status.databaseRole],
         [roles, node?.id, node?.role],

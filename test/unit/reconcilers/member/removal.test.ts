@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { flowLimits } from '../../../../src/apiserver/flow/flow-control.ts';
 import {
   memberFinalizerStep,
-  removal,
+  memberRemovalStep,
   type RemovalOptions,
 } from '../../../../src/reconcilers/member/removal.ts';
 import { buildMember, runStep } from '../../../support/build-objects.ts';
@@ -112,7 +112,7 @@ describe('reconcilers/member/removal', () => {
         'muster.dev/force-removal': String(force),
         'muster.dev/compromised': String(compromised),
       };
-      const outcome = await runStep(removal, buildMember('a', { annotations }), {
+      const outcome = await runStep(memberRemovalStep, buildMember('a', { annotations }), {
         instancesOn: () => instances,
         imagesOnlyOn: () => images,
         volumesOnlyOn: () => volumes,
@@ -140,23 +140,27 @@ describe('reconcilers/member/removal', () => {
     const instances = Array.from({ length: 1_000 }, (_, index) => `d/${index}`);
     const deleted: string[] = [];
     const atOnce = { now: 0, most: 0 };
-    await runStep(removal, buildMember('a', { annotations: { 'muster.dev/force-removal': 'true' } }), {
-      instancesOn: () => instances,
-      imagesOnlyOn: () => [],
-      volumesOnlyOn: () => [],
-      ...noCeph,
-      countMembers: () => 3,
-      countOtherVoters: () => ({ all: 2, online: 2 }),
-      revokeJoinTokens: () => Promise.resolve(),
-      removeFromDatabase: () => Promise.resolve(),
-      async deleteInstance(key: string) {
-        atOnce.now += 1;
-        atOnce.most = Math.max(atOnce.most, atOnce.now);
-        await Promise.resolve();
-        atOnce.now -= 1;
-        deleted.push(key);
+    await runStep(
+      memberRemovalStep,
+      buildMember('a', { annotations: { 'muster.dev/force-removal': 'true' } }),
+      {
+        instancesOn: () => instances,
+        imagesOnlyOn: () => [],
+        volumesOnlyOn: () => [],
+        ...noCeph,
+        countMembers: () => 3,
+        countOtherVoters: () => ({ all: 2, online: 2 }),
+        revokeJoinTokens: () => Promise.resolve(),
+        removeFromDatabase: () => Promise.resolve(),
+        async deleteInstance(key: string) {
+          atOnce.now += 1;
+          atOnce.most = Math.max(atOnce.most, atOnce.now);
+          await Promise.resolve();
+          atOnce.now -= 1;
+          deleted.push(key);
+        },
       },
-    });
+    );
     assert.deepEqual(deleted, instances);
     assert(atOnce.most <= flowLimits.cluster.requests / 4, `${atOnce.most} at once`);
   });

@@ -4,7 +4,7 @@ import type { Network } from '../../../../src/api/generated/network.ts';
 import { awaitsMeshNodeAllocation } from '../../../../src/hostagent/network/network-agent.ts';
 import { AllocationRegistry } from '../../../../src/reconcilers/network/claims.ts';
 import { tunnelMeshStep } from '../../../../src/reconcilers/network/joined.ts';
-import { peering } from '../../../../src/reconcilers/network/peering.ts';
+import { peeringStep } from '../../../../src/reconcilers/network/peering.ts';
 import { buildMember, buildNetwork, runStep } from '../../../support/build-objects.ts';
 
 const at = (name: string, address: string, addresses: string[] = []): Member =>
@@ -110,7 +110,7 @@ describe('reconcilers/network/peering', () => {
   for (const [name, spec, want] of cases) {
     it(`evaluates a peer that ${name}`, async () => {
       const network = build({ peers: ['wan'] });
-      const outcome = await runStep(peering, network, {
+      const outcome = await runStep(peeringStep, network, {
         getNetwork: () => spec && build(spec, '10.8.0.1/24', 'wan'),
       });
       assert.match(outcome, want);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkStatusMember } from '../../../../src/api/generated/network.ts';
 import { evaluateNetworks } from '../../../../src/cli/doctor/evaluate-cluster.ts';
-import { readiness } from '../../../../src/reconcilers/network/readiness.ts';
+import { readinessStep } from '../../../../src/reconcilers/network/readiness.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { buildNetwork } from '../../../support/host/parent-lab.ts';
 
@@ -24,7 +24,7 @@ describe('reconcilers/network/readiness', () => {
   ];
   for (const [members, wanted] of cases) {
     it(`${JSON.stringify(members)}: ${String(wanted)}`, async () => {
-      const outcome = await readiness.run(
+      const outcome = await readinessStep.run(
         lanWith(members),
         { listOnlineMembers: () => ['m1'] },
         neverAborted,
@@ -35,7 +35,7 @@ describe('reconcilers/network/readiness', () => {
 
   it('reports a missing parent instead of waiting forever', async () => {
     const lan = { ...buildNetwork('lan', { type: 'macvlan' }), status: {} };
-    const outcome = await readiness.run(lan, { listOnlineMembers: () => ['m1'] }, neverAborted);
+    const outcome = await readinessStep.run(lan, { listOnlineMembers: () => ['m1'] }, neverAborted);
     assert.match(JSON.stringify(outcome), /NoParent.*spec\.parent.*"isStalled":true/);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PlacementGroup } from '../../../../src/api/generated/placement-group.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
-import { usage } from '../../../../src/reconcilers/placementgroup/usage.ts';
+import { groupUsageStep } from '../../../../src/reconcilers/placementgroup/usage.ts';
 import { buildInstance, runStep } from '../../../support/build-objects.ts';
 
 describe('reconcilers/placementgroup/usage', () => {
@@ -21,7 +21,7 @@ describe('reconcilers/placementgroup/usage', () => {
       placed('x', 'a'),
       placed('w', 'b'),
     ];
-    await runStep(usage, group, { listInstances });
+    await runStep(groupUsageStep, group, { listInstances });
     assert.deepEqual(group.status, {
       usedBy: ['w', 'x', 'y', 'z'],
       memberCounts: [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { NetworkACL } from '../../../../src/api/generated/network-acl.ts';
 import {
-  aclReady,
-  addressSetReady,
+  aclReadyStep,
+  addressSetReadyStep,
   requireNetworkAclsStep,
 } from '../../../../src/reconcilers/policy/completeness.ts';
 import { buildNetwork, runStep } from '../../../support/build-objects.ts';
@@ -30,16 +30,16 @@ describe('reconcilers/policy/completeness', () => {
     it(`says of an ACL: ${message ?? want.source}`, async () => {
       const draft = { ...buildAcl('shop/a', spec), status: {} };
       const deps = { getAddressSet: (name: string) => sets.find(({ metadata }) => metadata.name === name) };
-      assert.match(await runStep(aclReady, draft, deps), want);
+      assert.match(await runStep(aclReadyStep, draft, deps), want);
       if (message !== undefined)
-        assert.deepEqual(aclReady.run(draft, deps, AbortSignal.abort()), { kind: 'settled', message });
+        assert.deepEqual(aclReadyStep.run(draft, deps, AbortSignal.abort()), { kind: 'settled', message });
     });
   }
 
   it('names an invalid entry of an address set', async () => {
     const all = [...sets, { ...buildAddressSet('shop/empty', []), spec: {} }];
     const outcomes = await Promise.all(
-      all.map((set) => runStep(addressSetReady, { ...set, status: {} }, undefined)),
+      all.map((set) => runStep(addressSetReadyStep, { ...set, status: {} }, undefined)),
     );
     assert.match(outcomes.join('\n'), /^settled.*\nblocked.*"10.0.0.0\/33".*\nsettled/);
   });

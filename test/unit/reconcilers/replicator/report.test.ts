@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findDueMs, parseSchedule } from '../../../../src/api/formats/schedule.ts';
+import { findScheduledTimeMs, parseSchedule } from '../../../../src/api/formats/schedule.ts';
 import type { Replicator, ReplicatorStatus } from '../../../../src/api/generated/replicator.ts';
 import type { Transfer, TransferStatus } from '../../../../src/api/generated/transfer.ts';
 import { findOldestCopy, evaluateLag, reportRun } from '../../../../src/reconcilers/replicator/report.ts';
@@ -59,10 +59,10 @@ describe('reconcilers/replicator/report', () => {
     const hourly = parseSchedule('0 * * * *', '');
     assert.deepEqual(
       [
-        findDueMs(hourly, ms('03:00'), 1),
-        findDueMs(hourly, ms('03:00'), -1),
-        findDueMs(hourly, ms('03:00') - 1, -1),
-        findDueMs(() => false, 0, 1),
+        findScheduledTimeMs(hourly, ms('03:00'), 1),
+        findScheduledTimeMs(hourly, ms('03:00'), -1),
+        findScheduledTimeMs(hourly, ms('03:00') - 1, -1),
+        findScheduledTimeMs(() => false, 0, 1),
       ],
       [ms('04:00'), ms('03:00'), ms('02:00'), undefined],
     );

@@ -4,7 +4,7 @@ import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
 import { findHealingTarget } from '../../../../src/reconcilers/healing/rescue.ts';
 import { planStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import type { PlacementRequest } from '../../../../src/reconcilers/placement/place.ts';
-import { compliance } from '../../../../src/reconcilers/restriction/compliance.ts';
+import { complianceStep } from '../../../../src/reconcilers/restriction/compliance.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
@@ -93,7 +93,7 @@ describe('reconcilers/restriction/compliance', () => {
         getProfile: () => undefined,
         getMember: (name: string) => hosts.find(({ metadata }) => metadata.name === name),
       };
-      const outcome = await compliance.run(draft, deps, new AbortController().signal);
+      const outcome = await complianceStep.run(draft, deps, new AbortController().signal);
       assert.deepEqual(
         [draft.status.violationCount, draft.status.violations?.length, outcome.message],
         [count, listed, message],

@@ -3,9 +3,9 @@ import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { cleanUpAbandonedImportStep } from '../../../../src/reconcilers/snapshot/abandoned.ts';
-import { expiry } from '../../../../src/reconcilers/snapshot/expiry.ts';
+import { snapshotExpiryStep } from '../../../../src/reconcilers/snapshot/expiry.ts';
 import { ownerAndFinalizerStep } from '../../../../src/reconcilers/snapshot/held.ts';
-import { placement } from '../../../../src/reconcilers/snapshot/placement.ts';
+import { snapshotPlacementStep } from '../../../../src/reconcilers/snapshot/placement.ts';
 import { buildInstance, runStep } from '../../../support/build-objects.ts';
 
 const signal = new AbortController().signal;
@@ -128,7 +128,7 @@ describe('reconcilers/snapshot', () => {
   ];
   for (const { name, draft, on, want } of places) {
     it(name, async () => {
-      assert.equal(await runStep(placement, draft, find(on)), want);
+      assert.equal(await runStep(snapshotPlacementStep, draft, find(on)), want);
     });
   }
 
@@ -145,7 +145,7 @@ describe('reconcilers/snapshot', () => {
         nowMs: () => Date.parse('2026-01-01T00:00:00Z'),
         remove: ({ metadata }: Snapshot) => Promise.resolve(void removed.push(metadata.name)),
       };
-      const outcome = await expiry.run(build({}, {}, { expiresAt }), deps, signal);
+      const outcome = await snapshotExpiryStep.run(build({}, {}, { expiresAt }), deps, signal);
       assert.equal(outcome.kind === 'waiting' ? outcome.recheckMs : undefined, recheckMs);
       assert.deepEqual(removed, isRemoved ? ['web.a'] : []);
     });

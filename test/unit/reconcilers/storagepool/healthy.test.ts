@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { StoragePoolStatusMember } from '../../../../src/api/generated/storage-pool.ts';
-import { healthy } from '../../../../src/reconcilers/storagepool/healthy.ts';
+import { poolHealthStep } from '../../../../src/reconcilers/storagepool/healthy.ts';
 
 describe('reconcilers/storagepool/healthy', () => {
   const full = (name: string): StoragePoolStatusMember => ({
@@ -29,7 +29,7 @@ describe('reconcilers/storagepool/healthy', () => {
   ] as const;
   for (const { name, members, want } of cases) {
     it(name, async () => {
-      const outcome = await healthy.run(
+      const outcome = await poolHealthStep.run(
         { status: { members } },
         { listOnlineMembers: () => ['a', 'b'] },
         new AbortController().signal,

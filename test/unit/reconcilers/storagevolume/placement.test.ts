@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
 import type { Draft } from '../../../../src/reconcilers/draft.ts';
 import { isOnRemovedMember, reportLostVolumeStep } from '../../../../src/reconcilers/storagevolume/lost.ts';
-import { volumeFinalizerStep, placement } from '../../../../src/reconcilers/storagevolume/placement.ts';
+import {
+  volumeFinalizerStep,
+  volumePlacementStep,
+} from '../../../../src/reconcilers/storagevolume/placement.ts';
 import { buildInstance, buildMember, runStep } from '../../../support/build-objects.ts';
 
 const build = (
@@ -38,7 +41,7 @@ const depsWith = (...members: readonly (string | undefined)[]) => ({
 describe('reconcilers/storagevolume/placement', () => {
   it('begins no move below feature level 4', async () => {
     const volume = build({ member: 'b' }, { member: 'a', path: '/data', requestedMember: 'a' });
-    const outcome = await runStep(placement, volume, { ...depsWith(), featureLevel: 3 });
+    const outcome = await runStep(volumePlacementStep, volume, { ...depsWith(), featureLevel: 3 });
     assert.match(outcome, /CannotMove.*feature level 4/);
     assert.equal(volume.status.move, undefined);
   });
@@ -158,7 +161,7 @@ describe('reconcilers/storagevolume/placement', () => {
   ];
   for (const { name, volume, users, want } of cases) {
     it(name, async () => {
-      assert.equal(await runStep(placement, volume, depsWith(...users)), want);
+      assert.equal(await runStep(volumePlacementStep, volume, depsWith(...users)), want);
     });
   }
 

@@ -7,7 +7,7 @@ import { mebibyte } from '../../../../base/sizes.ts';
 import { systemCodeOf } from '../../../../base/system-code-of.ts';
 import { KeyedMutex } from '../../../../base/keyed-mutex.ts';
 import { formatMarks, type LogTimeMark, maxMarks, parseMarks, downsampleTimeMarks } from './marks.ts';
-import type { Excerpt } from './select-lines.ts';
+import type { LogExcerpt } from './select-lines.ts';
 
 export const markIntervalMs = 250;
 
@@ -76,7 +76,7 @@ export class ConsoleLogs {
   }
 
   /** Reads from `position`, or from the start if the log was truncated since. Returns undefined if there is no log. */
-  read(name: string, position?: LogPosition): Promise<(Excerpt & { next: LogPosition }) | undefined> {
+  read(name: string, position?: LogPosition): Promise<(LogExcerpt & { next: LogPosition }) | undefined> {
     return this.#withLog(name, async (log, generation) => {
       const end = generation.marks.at(-1)?.sizeBytes ?? 0;
       const offset = Math.max(position?.generation === generation ? position.offset : 0, end - maxReadBytes);

@@ -2,7 +2,7 @@ import type { LogOptions } from '../../driver.ts';
 import type { LogTimeMark } from './marks.ts';
 
 /** The tail of a console log, from `offset` up to the last mark. A mark records the log's size at a point in time. */
-export interface Excerpt {
+export interface LogExcerpt {
   readonly offset: number;
   readonly bytes: Buffer;
   readonly marks: readonly LogTimeMark[];
@@ -19,7 +19,7 @@ const sliceBytes = 16_384;
 
 /** A line has the time of its last byte, so that output after an old prompt counts as new. */
 export function selectLines(
-  { offset, bytes, marks }: Excerpt,
+  { offset, bytes, marks }: LogExcerpt,
   { lineCount, sinceMs = -Infinity }: Pick<LogOptions, 'lineCount' | 'sinceMs'>,
 ): TimedBytes[] {
   const selected: TimedBytes[] = [];

@@ -8,7 +8,7 @@ import { HostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 
 /** The fully resolved settings for starting an application. */
-export interface Launch extends Pick<
+export interface LaunchConfig extends Pick<
   InstanceApplication,
   'additionalGroups' | 'capabilities' | 'hostname' | 'noNewPrivileges' | 'readOnlyRoot'
 > {
@@ -32,7 +32,7 @@ const signals: ReadonlyMap<string, number> = new Map(Object.entries(constants.si
 export function planLaunch(
   ofImage: Application | undefined,
   spec: Pick<RuntimeSpec, 'application' | 'environment' | 'hostname'>,
-): Launch | undefined {
+): LaunchConfig | undefined {
   if (ofImage === undefined && spec.application === undefined) return undefined;
   const image = ofImage ?? {};
   const own = spec.application ?? {};
@@ -58,7 +58,7 @@ export function planLaunch(
 }
 
 /** Returns the application settings that only the instance can set, and no image. */
-function pickOwnSettings(own: InstanceApplication): Partial<Launch> {
+function pickOwnSettings(own: InstanceApplication): Partial<LaunchConfig> {
   return {
     ...(own.additionalGroups && { additionalGroups: own.additionalGroups }),
     ...(own.capabilities && { capabilities: own.capabilities }),
@@ -85,7 +85,7 @@ function refuse(problem: string): HostError {
 
 /** Returns the input of `native/muster-launch/muster-launch.c`. */
 export function formatLauncherInput(
-  launch: Launch,
+  launch: LaunchConfig,
   nics: readonly string[],
   volumes: readonly string[],
 ): string {

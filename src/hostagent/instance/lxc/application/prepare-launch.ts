@@ -12,16 +12,16 @@ import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { injectedFilesDirectory, networkScript } from './network-script.ts';
-import { formatLauncherInput, planLaunch, type Launch } from './plan-launch.ts';
+import { formatLauncherInput, planLaunch, type LaunchConfig } from './plan-launch.ts';
 
 const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
 
 /** Returns undefined for a container that boots an init. */
-export async function findLaunch(
+export async function findLaunchConfig(
   commands: CommandRunner,
   spec: RuntimeSpec,
   signal: AbortSignal,
-): Promise<Launch | undefined> {
+): Promise<LaunchConfig | undefined> {
   return planLaunch(await readApplication(commands, spec.rootfs, signal), spec);
 }
 
@@ -49,9 +49,9 @@ async function readApplication(
 }
 
 /** Writes the launcher's input files beside the container, and returns the read-only mounts of those files and the helpers. */
-export async function prepareLaunch(
+export async function writeLauncherFiles(
   directory: string,
-  launch: Launch,
+  launch: LaunchConfig,
   { application, devices, sysctl = {} }: RuntimeSpec,
   owner: number,
 ): Promise<Attachments> {

@@ -5,7 +5,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Clock } from '../../../../base/clock.ts';
-import { answerGuest, type GuestView } from './answer-guest.ts';
+import { handleGuestApiRequest, type GuestView } from './guest-api.ts';
 
 export interface GuestListener {
   readonly clock: Clock;
@@ -28,7 +28,7 @@ export async function serveGuest({ clock, directory, owner, view }: GuestListene
     // Pipelined requests would bypass the rate limit.
     if (answered.has(socket)) return void socket.destroy();
     answered.add(socket);
-    const { status, type, body } = answerGuest(method, url, view());
+    const { status, type, body } = handleGuestApiRequest(method, url, view());
     const headers = { connection: 'close', 'content-type': type, 'content-length': Buffer.byteLength(body) };
     response.writeHead(status, headers).end(body);
   });

@@ -8,7 +8,7 @@ import { readText } from '../../../exec/read-text.ts';
 import { findHostPathLedger } from '../../../host-paths.ts';
 import { hasQomChild, ignoreAlreadyRemoved } from '../change-machine.ts';
 import { virtiofsTagOf } from '../guest/guest-mounts.ts';
-import { findJail } from '../find-jail.ts';
+import { findJailDirectory } from '../find-jail.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { portOf } from './bays.ts';
 import {
@@ -103,7 +103,7 @@ async function startServer(
   const server = servers.find(([program]) => existsSync(program));
   if (server === undefined)
     throw new HostError('NotSupported', `sharing ${path}: this member lacks the package virtiofsd`);
-  const { ids } = await findJail(tools, tools.start.spec, signal);
+  const { ids } = await findJailDirectory(tools, tools.start.spec, signal);
   const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
   const origin =
     fuse === undefined

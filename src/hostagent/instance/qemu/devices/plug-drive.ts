@@ -11,7 +11,7 @@ import { canUseIoUring } from '../can-use-io-uring.ts';
 import { ignoreAlreadyRemoved } from '../change-machine.ts';
 import { isVersion1 } from '../hardware/version.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import type { Monitor } from '../monitor.ts';
+import type { QmpMonitor } from '../monitor.ts';
 import { bootIndexOf, countSataSlots } from './bays.ts';
 import { awaitDeviceRelease, isPlugged, removeDevice, toQemuId, type HotplugContext } from './plugging.ts';
 
@@ -134,7 +134,7 @@ async function readBytes(
 
 /** Returns the SATA drive that has this block node as its CD. */
 async function findSataDrive(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   node: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -144,7 +144,7 @@ async function findSataDrive(
 }
 
 async function insertCd(
-  monitor: Monitor,
+  monitor: QmpMonitor,
   { node, port, bootIndex }: { readonly node: string; readonly port: number; readonly bootIndex: number },
   signal: AbortSignal,
 ): Promise<void> {
@@ -156,11 +156,16 @@ async function insertCd(
 }
 
 /** Ejects the CD even if the guest has locked the tray. */
-async function ejectCd(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
+async function ejectCd(monitor: QmpMonitor, id: string, signal: AbortSignal): Promise<void> {
   await setBootIndex(monitor, id, -1, signal);
   await monitor.ask('eject', { id, force: true }, signal);
 }
 
-async function setBootIndex(monitor: Monitor, id: string, value: number, signal: AbortSignal): Promise<void> {
+async function setBootIndex(
+  monitor: QmpMonitor,
+  id: string,
+  value: number,
+  signal: AbortSignal,
+): Promise<void> {
   await monitor.ask('qom-set', { path: `/machine/peripheral/${id}`, property: 'bootindex', value }, signal);
 }

@@ -7,7 +7,7 @@ import { countFileDescriptors, buildNicDevice, buildTapNetdev, listTapOptions } 
 import { countQueues } from '../hardware/version.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import type { Monitor } from '../monitor.ts';
+import type { QmpMonitor } from '../monitor.ts';
 import { isPlugged, removeDevice } from './plugging.ts';
 
 // How long the link stays down. Linux processes a loss of carrier at most once a second.
@@ -79,7 +79,7 @@ export async function unplugNic(tools: MachineTools, id: string, signal: AbortSi
   await removeDevice(tools, id, signal, releaseMs);
 }
 
-async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
+async function dropTap(monitor: QmpMonitor, id: string, signal: AbortSignal): Promise<void> {
   await monitor.ask('netdev_del', { id }, signal).catch(ignoreAlreadyRemoved);
   for (const fdname of nameDescriptors(id, maxDescriptors))
     await monitor.ask('closefd', { fdname }, signal).catch(ignoreAlreadyRemoved);

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
-import { orAborted } from '../../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../../base/race-with-abort.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { Session } from '../../../exec/session.ts';
-import { hasListener } from '../../backend/has-listener.ts';
+import { hasTcpListener } from '../../backend/has-listener.ts';
 import { defaultExecEnvironment } from '../../backend/default-exec-environment.ts';
 import type { InstanceUsage } from '../../driver.ts';
 import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
@@ -129,7 +129,7 @@ export class GuestAgent {
   }
 
   async isListening(port: number): Promise<boolean> {
-    return (await this.#readTcpTables()).some((table) => hasListener(table, port));
+    return (await this.#readTcpTables()).some((table) => hasTcpListener(table, port));
   }
 
   /** Returns undefined without an agent, or if a table is too long to be read completely. */
@@ -170,7 +170,7 @@ export class GuestAgent {
     };
     const channel = link.open({ hear, fail: reject });
     channel.send('N');
-    return await orAborted(promise, deadline.signal)
+    return await raceWithAbort(promise, deadline.signal)
       .catch(() => false)
       .finally(() => channel.close());
   }

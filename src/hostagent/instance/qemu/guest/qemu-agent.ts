@@ -3,7 +3,7 @@ import { addAbortSignal, type Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { isJsonObject } from '../../../../base/json-object.ts';
-import { orAborted } from '../../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../../base/race-with-abort.ts';
 import { oneAtATime } from '../../../../base/keyed-mutex.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
@@ -64,7 +64,7 @@ export class QemuAgent {
       .then((answer) => (this.#addresses = toAddressLines(answer)))
       .finally(() => (this.#isAsking = false));
     using deadline = createDeadline(this.#clock, addressesMs, 'reading the addresses of a guest');
-    return await orAborted(asked, deadline.signal).catch(() => this.#addresses);
+    return await raceWithAbort(asked, deadline.signal).catch(() => this.#addresses);
   }
 
   /** Does not wait, because the agent sends no response to a successful shutdown. */

@@ -10,7 +10,7 @@ import { ignoreAlreadyRemoved, readDiskBytes } from '../change-machine.ts';
 import { findLocalIncompatibility } from '../choose-platform.ts';
 import { connectSocketInDirectory } from '../connect-socket-in-directory.ts';
 import { plugDrivesAtSavedSlots } from '../devices/member-devices.ts';
-import { findJail } from '../find-jail.ts';
+import { findJailDirectory } from '../find-jail.ts';
 import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -44,7 +44,7 @@ export async function receiveMachine(
   if (isDiskShared) await createStagedState(tools, spec, signal);
   // Deletes the leftovers of an earlier attempt. For a raw disk, the file is only a placeholder.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
-  await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
+  await commands.run(inJail(await findJailDirectory(tools, spec, signal), ['sh', '-c', script]), signal);
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
   await plugDrivesAtSavedSlots(tools, start, layout.drives, signal);

@@ -2,11 +2,11 @@ import { streamStallMs } from '../../../../api/storage/disk-work.ts';
 import { createDeadline, renewDeadlinePerChunk } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { inJail } from '../../../exec/jail.ts';
-import { withRevert } from '../../../exec/revert.ts';
+import { withUndoOnFailure } from '../../../exec/undo-stack.ts';
 import { runWithStreamedInput, streamCommandOutput } from '../../../exec/stream-command.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { findLocalIncompatibility } from '../choose-platform.ts';
-import { findJail } from '../find-jail.ts';
+import { findJailDirectory } from '../find-jail.ts';
 import { launchMachine } from '../launch-machine.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -29,7 +29,7 @@ export async function saveMemory(
   if (saved?.uid === spec.uid && saved.hardware === digestHardware(spec)) return;
   await discardSavedMemory(tools, spec, parent);
   await reactivateSourceQemu(tools, spec, parent);
-  await withRevert(async (revert) => {
+  await withUndoOnFailure(async (revert) => {
     // A partial file would keep the pool full for all of its volumes.
     revert.add(() => discardSavedMemory(tools, spec, parent));
     await writeMemory(tools, run, parent);
@@ -60,7 +60,7 @@ async function writeMemory(
   const { spec } = run.start;
   using deadline = createDeadline(tools.clock, streamStallMs, 'saving the memory', parent);
   const { signal } = deadline;
-  const jail = await findJail(tools, spec, signal);
+  const jail = await findJailDirectory(tools, spec, signal);
   const layout = JSON.stringify(await readLayout(tools, run, signal));
   const stream = await beginSending(tools, false, signal);
   try {
@@ -90,7 +90,10 @@ export async function discardSavedMemory(
   signal: AbortSignal,
 ): Promise<void> {
   const script = '[ ! -e memory ] && [ ! -e memory.json ] || { rm -f memory.json memory && sync .; }';
-  await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
+  await tools.commands.run(
+    inJail(await findJailDirectory(tools, spec, signal), ['sh', '-c', script]),
+    signal,
+  );
 }
 
 /**
@@ -110,7 +113,7 @@ export async function loadMemory(
   const state = { spec, slots: layout.slots };
   const start = await launchMachine(tools, state, signal, layout);
   const read = {
-    ...inJail(await findJail(tools, spec, signal), ['cat', 'memory']),
+    ...inJail(await findJailDirectory(tools, spec, signal), ['cat', 'memory']),
     doing: 'loading the memory',
   };
   await streamMemory(
@@ -128,6 +131,9 @@ async function readSaved(
 ): Promise<VmHardwareLayout | undefined> {
   const script = `[ ! -f memory.json ] || head -c ${maxLayoutBytes} memory.json`;
   return parseLayout(
-    await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal),
+    await tools.commands.run(
+      inJail(await findJailDirectory(tools, spec, signal), ['sh', '-c', script]),
+      signal,
+    ),
   );
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline, type Deadline } from '../../../../base/deadline.ts';
-import { orAborted } from '../../../../base/or-aborted.ts';
+import { raceWithAbort } from '../../../../base/race-with-abort.ts';
 import type { ReportProgress } from '../../../jobs.ts';
 import type { LiveMigrationTarget } from '../../driver.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -142,7 +142,7 @@ async function send(
   const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();
   using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
-  await orAborted(Promise.all([passed, switchOver(tools, !isDiskShared, pause.signal)]), pause.signal);
+  await raceWithAbort(Promise.all([passed, switchOver(tools, !isDiskShared, pause.signal)]), pause.signal);
   onPaused(dueMs);
 }
 

@@ -7,7 +7,7 @@ import { inJail, type Jail } from '../../../exec/jail.ts';
 import { isAlive } from '../../../exec/process-identity.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { ignoreAlreadyRemoved } from '../change-machine.ts';
-import { findVolumeJail, readIds, stagingJailDirectoryOf } from '../find-jail.ts';
+import { findVolumeJail, readVolumeOwnerIds, stagingJailDirectoryOf } from '../find-jail.ts';
 import { firmwareOf } from '../hardware/board.ts';
 import type { MachineStart, MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';
@@ -45,7 +45,7 @@ export async function createStagedState(
   { rootfs }: RuntimeSpec,
   signal: AbortSignal,
 ): Promise<void> {
-  const { base } = await readIds(tools, rootfs, signal);
+  const { base } = await readVolumeOwnerIds(tools, rootfs, signal);
   await mkdir(stagingJailDirectoryOf(tools), { mode: 0o700 });
   await chown(stagingJailDirectoryOf(tools), base, base);
 }

@@ -12,14 +12,14 @@ import { readText } from '../../../exec/read-text.ts';
 import type { NetworkRef, NetworkSpec } from '../../driver.ts';
 import { enforceNetworkExpectations } from '../../enforce-network-expectations.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
-import type { AddressBook } from '../address-book.ts';
+import type { AddressAllocator } from '../address-allocator.ts';
 import {
   allowHairpins,
   deleteConntrackEntries,
   flushNeighborEntries,
   disableBridgeNetfilter,
   enableBridgeNetfilter,
-  type Flow,
+  type ForwardMapping,
   expectNetfilterAndHairpin,
 } from './bridge-switches.ts';
 import {
@@ -36,7 +36,7 @@ type NotedNic = NicOwner & Pick<LocalNic, 'routes'>;
 
 interface Memory {
   readonly cards: Readonly<Record<string, NotedNic>>;
-  readonly flows: readonly Flow[];
+  readonly flows: readonly ForwardMapping[];
 }
 
 /**
@@ -51,7 +51,7 @@ export class BridgePolicies {
   #last: ((signal: AbortSignal) => Promise<void>) | undefined;
   #isRecalled = false;
   #written = '';
-  #flows: readonly Flow[] = [];
+  #flows: readonly ForwardMapping[] = [];
   /** The IDs of the NICs that the loaded rules forward to. */
   #targets: ReadonlySet<string> = new Set();
   /** The IDs of the NICs that have loaded ingress rules. */
@@ -78,7 +78,7 @@ export class BridgePolicies {
   /** The plan is computed under the lock, so that a later call never loads older rules. */
   put(
     network: NetworkSpec,
-    book: Pick<AddressBook, 'get'>,
+    book: Pick<AddressAllocator, 'get'>,
     plan: PlanPolicies,
     signal: AbortSignal,
   ): Promise<void> {
@@ -118,7 +118,7 @@ export class BridgePolicies {
     this.#isRecalled = true;
   });
 
-  #listNics(book: Pick<AddressBook, 'get'>): readonly LocalNic[] {
+  #listNics(book: Pick<AddressAllocator, 'get'>): readonly LocalNic[] {
     return [...this.#nics.keys()].toSorted().flatMap((id) => {
       const nic = this.#nics.get(id);
       const seat = book.get(id);

@@ -1,4 +1,8 @@
-import { type Expectation, type ExpectationGroup, expectLinkProperty } from '../../../drift/expectation.ts';
+import {
+  type HostExpectation,
+  type ExpectationGroup,
+  expectLinkProperty,
+} from '../../../drift/expectation.ts';
 import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import { loadModule } from '../../../exec/load-module.ts';
@@ -67,7 +71,7 @@ export function expectNetfilterAndHairpin(
       `type bridge ${name} 1`,
     ),
   );
-  const ports = hairpins.map((port): Expectation => ({
+  const ports = hairpins.map((port): HostExpectation => ({
     what: `the hairpin mode of ${port}`,
     link: port,
     isMet: async (state) => (await state.links()).get(port)?.linkinfo?.info_slave_data?.['hairpin'] !== false,
@@ -96,7 +100,7 @@ export async function flushNeighborEntries(
 }
 
 /** A forward's mapping from a listen address to a target. */
-export interface Flow {
+export interface ForwardMapping {
   readonly listen: string;
   readonly target: string;
 }
@@ -107,8 +111,8 @@ export interface Flow {
  */
 export async function deleteConntrackEntries(
   commands: CommandRunner,
-  before: readonly Flow[],
-  now: { readonly flows: readonly Flow[]; readonly listens: ReadonlySet<string> },
+  before: readonly ForwardMapping[],
+  now: { readonly flows: readonly ForwardMapping[]; readonly listens: ReadonlySet<string> },
   signal: AbortSignal,
 ): Promise<void> {
   const kept = new Set(now.flows.map(({ listen, target }) => `${listen} ${target}`));

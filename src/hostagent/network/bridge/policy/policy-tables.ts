@@ -2,7 +2,7 @@ import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import { digestChainPrefix, dropTable } from '../../nft-table.ts';
-import { familyOf, formatChainHook, matchPorts, buildSetMatchRule, type Chains } from '../../nft-words.ts';
+import { ipFamilyOf, formatChainHook, matchPorts, buildSetMatchRule, type Chains } from '../../nft-syntax.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
@@ -120,7 +120,7 @@ function renderForwards(
 ): Chains {
   if (forwards.length === 0) return {};
   const masquerades = forwards.flatMap(({ listenAddress, targets }) => {
-    const family = familyOf(listenAddress);
+    const family = ipFamilyOf(listenAddress);
     const subnet = (family === 'ip' ? ipv4 : ipv6)?.address;
     const ours = `meta protocol ${family} ct original ${family} daddr ${listenAddress}`;
     const far = targets.filter(({ nic }) => farNics.has(nic)).map(({ address }) => address);
@@ -139,7 +139,7 @@ function renderForwards(
 }
 
 function renderTranslation({ listenAddress, ports, targets }: CompiledForward): readonly string[] {
-  const family = familyOf(listenAddress);
+  const family = ipFamilyOf(listenAddress);
   const match = `${family} daddr ${listenAddress}`;
   const spread = targets.map(({ address }, index) => `${index} : ${address}`).join(', ');
   const deed = (port?: number): string =>

@@ -3,14 +3,14 @@ import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import {
-  families,
-  familyOf,
+  ipFamilies,
+  ipFamilyOf,
   formatChainHook,
   matchPorts,
   filterByIpFamily,
   buildSetMatchRule,
   type Chains,
-} from '../../nft-words.ts';
+} from '../../nft-syntax.ts';
 import { groupChain } from './render-tiers.ts';
 
 interface Guarded extends LocalNic {
@@ -113,7 +113,7 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
 function renderRouted(receivers: readonly Guarded[]): readonly string[] {
   return [
     ...['ether type arp', ...ofTheLink, ...leaseOffers].map((match) => `${match} accept`),
-    ...families.flatMap((family) =>
+    ...ipFamilies.flatMap((family) =>
       buildSetMatchRule(
         receivers.flatMap((nic) =>
           filterByIpFamily(family, singleAddresses(nic)).map((one) => `"${nic.id}" . ${one}`),
@@ -122,7 +122,7 @@ function renderRouted(receivers: readonly Guarded[]): readonly string[] {
       ),
     ),
     ...receivers.flatMap(({ id, routes }) =>
-      routes.map((route) => `oifname "${id}" ${familyOf(route)} daddr ${route} accept`),
+      routes.map((route) => `oifname "${id}" ${ipFamilyOf(route)} daddr ${route} accept`),
     ),
   ];
 }
@@ -140,7 +140,7 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
       formatChainHook('filter', 'forward', -290),
       `${from} ${to} goto within`,
       // Otherwise an outside sender could impersonate any instance.
-      ...subnets.map((subnet) => `iifname != "${name}" ${to} ${familyOf(subnet)} saddr ${subnet} drop`),
+      ...subnets.map((subnet) => `iifname != "${name}" ${to} ${ipFamilyOf(subnet)} saddr ${subnet} drop`),
       ...pass('accept', ...answers),
       `${from} jump by_sender`,
       `${to} jump by_address`,
@@ -196,7 +196,7 @@ function renderReceivers(
   const judged = targets
     .filter(({ nic }) => local.has(nic))
     .flatMap(({ address, ports }) => {
-      const family = familyOf(address);
+      const family = ipFamilyOf(address);
       const services = ports?.map(({ protocol, first, last, targetPort }) =>
         matchPorts(protocol, targetPort ?? first, targetPort ?? last),
       );
@@ -219,16 +219,16 @@ function renderReceivers(
       'drop',
     ],
     by_address: [
-      ...families.flatMap((family) =>
+      ...ipFamilies.flatMap((family) =>
         buildSetMatchRule(
           [...chainAt]
-            .filter(([one]) => familyOf(one) === family)
+            .filter(([one]) => ipFamilyOf(one) === family)
             .map(([one, chain]) => `${one} : goto ${chain}`),
           (map) => `${family} daddr vmap ${map}`,
         ),
       ),
       ...receivers.flatMap(({ routes, chain }) =>
-        routes.map((route) => `${familyOf(route)} daddr ${route} goto ${chain}`),
+        routes.map((route) => `${ipFamilyOf(route)} daddr ${route} goto ${chain}`),
       ),
     ],
   };

@@ -6,7 +6,7 @@ import type {
 } from '../../../../api/policy/compiled-policy.ts';
 import type { NetworkRef } from '../../driver.ts';
 import { digestOf } from '../render-bridge.ts';
-import { families, matchPorts, filterByIpFamily, type Chains, type Family } from '../../nft-words.ts';
+import { ipFamilies, matchPorts, filterByIpFamily, type Chains, type IpFamily } from '../../nft-syntax.ts';
 
 export interface RenderedTiers {
   readonly chains: Chains;
@@ -29,7 +29,7 @@ export function renderTiers(
   const sets = new Map<string, string>();
   const references = new Map<string, string>();
   for (const [name, subnets] of policy.sets) {
-    for (const family of families) {
+    for (const family of ipFamilies) {
       const own = filterByIpFamily(family, subnets);
       if (own.length === 0) continue;
       const body = `type ipv${family === 'ip' ? 4 : 6}_addr; flags interval; elements = { ${own.join(', ')} }`;
@@ -71,7 +71,7 @@ function renderRule(
   references: ReadonlyMap<string, string>,
 ): readonly string[] {
   const [side, ownSide] = direction === 'ingress' ? ['saddr', 'daddr'] : ['daddr', 'saddr'];
-  const matches = families.flatMap((family) => {
+  const matches = ipFamilies.flatMap((family) => {
     const ownSet = local && references.get(`${family} ${local}`);
     if (local !== undefined && ownSet === undefined) return [];
     const own = ownSet === undefined ? '' : ` ${family} ${ownSide} ${ownSet}`;
@@ -90,7 +90,7 @@ function renderRule(
   );
 }
 
-function matchService(service: Service, family: Family): readonly string[] {
+function matchService(service: Service, family: IpFamily): readonly string[] {
   if ('first' in service) {
     const { protocol, first, last, source } = service;
     const from = source === undefined ? '' : ` ${matchPorts(protocol, source.first, source.last, 'sport')}`;

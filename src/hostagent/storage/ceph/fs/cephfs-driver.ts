@@ -1,5 +1,5 @@
 import { HostError } from '../../../exec/host-error.ts';
-import { withRevert } from '../../../exec/revert.ts';
+import { withUndoOnFailure } from '../../../exec/undo-stack.ts';
 import { receiveTree } from '../../../transfer/receive-tree.ts';
 import { sendTree } from '../../../transfer/send-tree.ts';
 import { flushStep } from '../../content/flush-step.ts';
@@ -51,7 +51,7 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
       if (step.action === 'releaseSpace')
         return waitForRelease({ ...deps, measure: () => volumes.measure(mounted(pool), signal) }, signal);
       if (['createPool', 'deletePool', 'openPool'].includes(step.action)) await mount(pool, signal);
-      await withRevert((revert) => {
+      await withUndoOnFailure((revert) => {
         if (step.action === 'createPool') revert.add(() => unmount(pool, signal));
         return volumes.apply(mounted(pool), step, signal, report);
       });

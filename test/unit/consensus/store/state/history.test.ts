@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { History } from '../../../../../src/consensus/store/state/history.ts';
+import { RevisionHistory } from '../../../../../src/consensus/store/state/history.ts';
 
 describe('consensus/store/state/history', function () {
   this.timeout(30_000);
 
   it('retains no references to the revisions that it has dropped', async () => {
-    const history = new History(0);
+    const history = new RevisionHistory(0);
     const appended = Array.from({ length: 10 }, (_, index) => {
       const one = { revision: index + 1, transactionId: '', changes: [], seenMs: 0 };
       history.append(one);

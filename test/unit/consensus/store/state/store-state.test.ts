@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 
 import { type ConsensusError, isConsensusError } from '../../../../../src/consensus/consensus-error.ts';
-import { History } from '../../../../../src/consensus/store/state/history.ts';
+import { RevisionHistory } from '../../../../../src/consensus/store/state/history.ts';
 import { KeySpace } from '../../../../../src/consensus/store/state/key-space.ts';
 import { StoreState, type CommittedRevision } from '../../../../../src/consensus/store/state/store-state.ts';
 import type { WatchCallback, WriteOperation } from '../../../../../src/consensus/store/store.ts';
@@ -131,7 +131,7 @@ describe('consensus/store/state/store-state', () => {
     const state = buildState(history);
     const errors: ConsensusError[] = [];
     state.watch('/', 5, ignore, (error) => errors.push(error));
-    state.install({ revision: 9, keys: new KeySpace(), history: new History(9) });
+    state.install({ revision: 9, keys: new KeySpace(), history: new RevisionHistory(9) });
     assert.deepEqual(
       [errors.map(({ code }) => code), state.revision, state.compactedRevision],
       [['Compacted'], 9, 9],
@@ -143,7 +143,7 @@ describe('consensus/store/state/store-state', () => {
     const seen: string[] = [];
     state.watch('/', 5, (_revision, changes) => seen.push(...describeChanges(changes)), ignore);
     const keys = new KeySpace();
-    const longer = new History(0);
+    const longer = new RevisionHistory(0);
     for (const [index, operations] of [...history, [put('/d', '1')]].entries()) {
       const { revision, transactionId } = revise(operations, index);
       const changes = operations.map((operation) => keys.apply(operation, revision));

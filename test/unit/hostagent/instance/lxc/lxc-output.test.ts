@@ -8,7 +8,7 @@ import {
 } from '../../../../../src/hostagent/cgroup/cgroup-places.ts';
 import { parseCgroupControllers } from '../../../../../src/hostagent/instance/instance-host.ts';
 import { parseLxcFailure, parseLxcInfo } from '../../../../../src/hostagent/instance/lxc/lxc-output.ts';
-import { hasListener } from '../../../../../src/hostagent/instance/backend/has-listener.ts';
+import { hasTcpListener } from '../../../../../src/hostagent/instance/backend/has-listener.ts';
 
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../../../fixtures/${name}`, import.meta.url), 'utf8');
@@ -32,7 +32,7 @@ describe('hostagent/instance/lxc parsers', () => {
    0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 1
    1: 0100007F:0050 0100007F:D431 01 00000000:00000000 00:00000000 00000000 0 0 2
 `;
-    assert.deepEqual([hasListener(table, 8_080), hasListener(table, 80)], [true, false]);
+    assert.deepEqual([hasTcpListener(table, 8_080), hasTcpListener(table, 80)], [true, false]);
   });
 
   it('read the start of a process whose name holds spaces and parentheses', () => {

@@ -4,7 +4,7 @@ import { parseApplication } from '../../../../../src/api/instance/application.ts
 import {
   formatLauncherInput,
   planLaunch,
-  type Launch,
+  type LaunchConfig,
 } from '../../../../../src/hostagent/instance/lxc/application/plan-launch.ts';
 
 const image = parseApplication({
@@ -18,7 +18,7 @@ const image = parseApplication({
 const plain = { hostname: 'web', environment: { B: 'own' } };
 
 describe('hostagent/instance/lxc: planLaunch', () => {
-  const usual: Launch = {
+  const usual: LaunchConfig = {
     words: ['entry', 'serve'],
     directory: '/srv',
     user: 'web',
@@ -26,7 +26,7 @@ describe('hostagent/instance/lxc: planLaunch', () => {
     stopSignal: 3,
     environment: { PATH: '/opt', HOSTNAME: 'web', A: 'b=c', B: 'own' },
   };
-  const cases: readonly (readonly [InstanceApplication, Partial<Launch>])[] = [
+  const cases: readonly (readonly [InstanceApplication, Partial<LaunchConfig>])[] = [
     [{}, {}],
     [{ args: ['other'] }, { words: ['entry', 'other'] }],
     [{ command: ['sh'] }, { words: ['sh'] }],

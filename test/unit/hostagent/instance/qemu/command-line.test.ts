@@ -6,7 +6,10 @@ import type { RuntimeSpec, MachineSpec } from '../../../../../src/hostagent/inst
 import { vhostPreservesNicFeatures } from '../../../../../src/hostagent/instance/qemu/can-use-vhost.ts';
 import { assignDeviceSlots } from '../../../../../src/hostagent/instance/qemu/devices/bays.ts';
 import { digestHardware } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
-import { describeLaunch, type LaunchSettings } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
+import {
+  buildQemuLaunch,
+  type LaunchSettings,
+} from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { buildRootDriveConfig } from '../../../../../src/hostagent/instance/qemu/root-drive.ts';
 import { resolveMachine } from '../../../../../src/hostagent/instance/spec/resolve-machine.ts';
 import { translateInstance } from '../../../../../src/lxd/translate-instance.ts';
@@ -32,7 +35,7 @@ function listLines(
   settings?: LaunchSettings,
   accelerator: 'kvm' | 'tcg' = 'kvm',
 ): string[] {
-  const { options, words } = describeLaunch({ ...spec, ...changes }, ['tap0'], accelerator, settings);
+  const { options, words } = buildQemuLaunch({ ...spec, ...changes }, ['tap0'], accelerator, settings);
   return [...options, ...words.join(' ').split(/ (?=-)/)];
 }
 

@@ -14,7 +14,7 @@ import {
   findIncompatibility,
   parseLayout,
 } from '../../../../../src/hostagent/instance/qemu/migration/layout.ts';
-import { describeLaunch } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
+import { buildQemuLaunch } from '../../../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { systemClock } from '../../../../../src/base/clock.ts';
 
 const numbers = { family: 6, model: 85, stepping: 4, 'min-level': 13, 'min-xlevel': 2_147_483_656 };
@@ -66,7 +66,7 @@ describe('virtual machines: the CPU', () => {
       assert.equal(formatCpuArgument({ accelerator: 'kvm', ...choice }), want));
 
   it('is part of the command line for KVM', () => {
-    const { options: jail, words } = describeLaunch(spec, [], 'kvm', { hotplugMib: 11_264 });
+    const { options: jail, words } = buildQemuLaunch(spec, [], 'kvm', { hotplugMib: 11_264 });
     const valueOf = (name: string) => words[words.indexOf(name) + 1];
     assert.deepEqual(
       [jail.includes('--kvm'), ...['-accel', '-cpu', '-m'].map(valueOf)],

@@ -8,7 +8,7 @@ export interface GuestView {
   readonly seed: Readonly<Record<string, string>>;
 }
 
-export interface GuestAnswer {
+export interface GuestApiResponse {
   readonly status: number;
   readonly type: string;
   readonly body: string;
@@ -18,7 +18,11 @@ const configPrefix = '/1.0/config/';
 const seedKeys = Object.values(olderCloudInitKeys).map((key) => key.slice('user.'.length));
 
 /** The read-only part of LXD's guest API, which has no envelope. */
-export function answerGuest(method: string, url: string, { data, seed }: GuestView): GuestAnswer {
+export function handleGuestApiRequest(
+  method: string,
+  url: string,
+  { data, seed }: GuestView,
+): GuestApiResponse {
   if (data === undefined) return text('not authorized\n', 403);
   if (method !== 'GET') return text('the guest API is read-only\n', 405);
   const path = decodePath(url);
@@ -56,10 +60,10 @@ function decodePath(url: string): string {
   }
 }
 
-function text(body: string, status = 200): GuestAnswer {
+function text(body: string, status = 200): GuestApiResponse {
   return { status, type: 'text/plain; charset=utf-8', body };
 }
 
-function json(value: unknown): GuestAnswer {
+function json(value: unknown): GuestApiResponse {
   return { status: 200, type: 'application/json', body: `${JSON.stringify(value)}\n` };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
-import { AddressBook } from '../../../../../src/hostagent/network/bridge/address-book.ts';
+import { AddressAllocator } from '../../../../../src/hostagent/network/bridge/address-allocator.ts';
 import type { NetworkHost, NetworkSpec } from '../../../../../src/hostagent/network/driver.ts';
 
 const ipv4 = {
@@ -30,7 +30,7 @@ function host(number: number, more: Partial<NetworkHost> = {}): NetworkHost {
 
 describe('hostagent/network/bridge/address-book', () => {
   it('allocates distinct addresses until none is left', () => {
-    const book = new AddressBook([]);
+    const book = new AddressAllocator([]);
     // Six that a host may have, one of them the gateway's.
     const given = [1, 2, 3, 4, 5].map((number) => book.take(network, host(number), noLeases).ipv4Address);
     assert.deepEqual(given.toSorted(), ['10.5.0.2', '10.5.0.3', '10.5.0.4', '10.5.0.5', '10.5.0.6']);
@@ -44,20 +44,20 @@ describe('hostagent/network/bridge/address-book', () => {
 
   it('keeps its allocations over a restart, and the leases from before', () => {
     const leases = new Map([[host(1).hwaddr, '10.5.0.6']]);
-    const seat = new AddressBook([]).take(network, host(1), leases);
+    const seat = new AddressAllocator([]).take(network, host(1), leases);
     assert.deepEqual(seat, {
       hwaddr: '00:16:3e:00:01:01',
       ipv4Address: '10.5.0.6',
       ipv6Addresses: ['fd42:5::216:3eff:fe00:101'],
     });
-    assert.deepEqual(new AddressBook([['mv1', seat]]).take(network, host(1), noLeases), seat);
+    assert.deepEqual(new AddressAllocator([['mv1', seat]]).take(network, host(1), noLeases), seat);
   });
 
   it('allocates no address that DHCP has leased to another client', () => {
     const others = ['10.5.0.2', '10.5.0.3', '10.5.0.4', '10.5.0.5'].map(
       (address, index) => [`52:54:00:00:00:0${index}`, address] as const,
     );
-    assert.equal(new AddressBook([]).take(network, host(1), new Map(others)).ipv4Address, '10.5.0.6');
+    assert.equal(new AddressAllocator([]).take(network, host(1), new Map(others)).ipv4Address, '10.5.0.6');
   });
 
   const foreign: readonly (readonly [name: string, desired: Partial<NetworkHost>])[] = [
@@ -74,7 +74,7 @@ describe('hostagent/network/bridge/address-book', () => {
   ];
   for (const [name, desired] of foreign) {
     it(`refuses ${name}, and keeps the existing allocations`, () => {
-      const book = new AddressBook([]);
+      const book = new AddressAllocator([]);
       const first = book.take(network, host(1, { ipv4Address: '10.5.0.4' }), noLeases);
       const second = book.take(network, host(2), noLeases);
       assert.throws(

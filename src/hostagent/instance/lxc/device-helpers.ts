@@ -10,7 +10,7 @@ export interface ProxyProcess {
 }
 
 /** The processes that were last started for a container's proxies, TPMs and file systems. `directory` is the container's own. */
-export async function listDeviceHelpers(
+export async function listDeviceHelperProcesses(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
@@ -36,7 +36,7 @@ export async function findExitedDeviceHelpers(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
-  const looks = (await listDeviceHelpers(attachments, directory)).map(async (proxy) => {
+  const looks = (await listDeviceHelperProcesses(attachments, directory)).map(async (proxy) => {
     const command = await readFile(`/proc/${proxy.pid}/cmdline`, 'utf8').catch(() => '');
     // The PID may have been reused.
     return command.includes(helperLockFileOf(proxy, directory)) ? undefined : proxy;

@@ -1,7 +1,7 @@
 import type { Clock } from './clock.ts';
 
 /** Returns a function that runs the work, unless the work was last started within the interval. */
-export function atMostEvery<Args extends readonly unknown[]>(
+export function throttle<Args extends readonly unknown[]>(
   clock: Pick<Clock, 'monotonicMs'>,
   intervalMs: number,
   work: (...args: Args) => Promise<unknown>,

@@ -1,10 +1,10 @@
 /** Collects the undo functions of a step that needs several commands. They run in reverse order after a failure. */
-export interface Revert {
+export interface UndoStack {
   add(undo: () => Promise<void>): void;
 }
 
 /** Runs `work`. If it throws, runs the undo functions that it added, newest first, and rethrows the error. */
-export async function withRevert<T>(work: (revert: Revert) => Promise<T>): Promise<T> {
+export async function withUndoOnFailure<T>(work: (revert: UndoStack) => Promise<T>): Promise<T> {
   const undos: (() => Promise<void>)[] = [];
   try {
     return await work({ add: (undo) => void undos.push(undo) });

@@ -21,7 +21,7 @@ export interface IdRangeAllocator {
   share(volume: string, other: string): Promise<void>;
 }
 
-export function createIdBook(all: IdMap, records: RecordStore<IdRangeRecord>): IdRangeAllocator {
+export function createIdRangeAllocator(all: IdMap, records: RecordStore<IdRangeRecord>): IdRangeAllocator {
   const open = readOnce(() => read(all, records));
   const held = new Set<string>();
   return {

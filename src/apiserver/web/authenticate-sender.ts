@@ -11,7 +11,7 @@ import { findInternalConnectionUser } from '../http/internal-listener.ts';
 import { sessionCookie } from './cookies.ts';
 import type { Sessions } from './sessions.ts';
 
-export interface IdentifyDeps {
+export interface AuthenticateDeps {
   readonly authenticate: Authenticator;
   readonly authenticateToken: TokenAuthenticator;
   readonly sessions: Sessions;
@@ -29,16 +29,19 @@ export interface AuthenticatedSender {
 const barrierMs = 1_000;
 
 /** Tries the certificate, then the token, then the cookie. The first one that identifies a user wins. */
-export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<AuthenticatedSender> {
-  const sender = await identifyWithoutCookie(exchange, deps);
+export async function authenticateSender(
+  exchange: Exchange,
+  deps: AuthenticateDeps,
+): Promise<AuthenticatedSender> {
+  const sender = await authenticateWithoutCookie(exchange, deps);
   if (sender.user !== anonymousUser) return sender;
   const secret = readCookie(exchange.request.headers, sessionCookie.name);
   return secret === undefined ? sender : identifyByCookie(exchange, secret, deps);
 }
 
-export async function identifyWithoutCookie(
+export async function authenticateWithoutCookie(
   { request }: Exchange,
-  deps: IdentifyDeps,
+  deps: AuthenticateDeps,
   connection = connectionOf(request),
 ): Promise<AuthenticatedSender> {
   const certified = findInternalConnectionUser(connection) ?? deps.authenticate(connection);
@@ -50,7 +53,7 @@ export async function identifyWithoutCookie(
 async function identifyByCookie(
   exchange: Exchange,
   secret: string,
-  deps: IdentifyDeps,
+  deps: AuthenticateDeps,
 ): Promise<AuthenticatedSender> {
   const { sessions } = deps;
   let found = await sessions.find('cookie', secret);
@@ -66,7 +69,7 @@ async function identifyByCookie(
 
 /** Returns true once this member's cache has all earlier writes. Returns false quickly if there is no quorum. */
 export async function waitForCacheSync(
-  { store, clock }: Pick<IdentifyDeps, 'clock' | 'store'>,
+  { store, clock }: Pick<AuthenticateDeps, 'clock' | 'store'>,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (store.leadership.leader === undefined) return false;

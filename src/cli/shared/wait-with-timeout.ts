@@ -5,7 +5,7 @@ import { createDeadline, DeadlineError } from '../../base/deadline.ts';
 const limitMinutes = { copy: 180, making: 10 } as const;
 
 /** An adoption or an import may take days and has no deadline as a whole, so each wait for the cluster needs its own. */
-export async function waitAtMost<C extends { readonly signal: AbortSignal }>(
+export async function waitWithTimeout<C extends { readonly signal: AbortSignal }>(
   connection: C,
   work: keyof typeof limitMinutes,
   what: string,

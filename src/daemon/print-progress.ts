@@ -1,4 +1,4 @@
 /** Prints progress to standard error, because standard output carries results. */
-export function report(progress: string): void {
+export function printProgress(progress: string): void {
   console.error(`musterd: ${progress}`);
 }

@@ -1,5 +1,5 @@
 /** Returns the work's result, or rejects with the signal's reason as soon as that aborts. The work is not cancelled. */
-export async function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export async function raceWithAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const abort = (): void => {
     reject(signal.reason as Error);

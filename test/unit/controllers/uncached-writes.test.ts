@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createOwnWrites } from '../../../src/controllers/own-writes.ts';
+import { trackUncachedWrites } from '../../../src/controllers/uncached-writes.ts';
 
 function at(resourceVersion?: string) {
   return {
@@ -21,21 +21,21 @@ describe('controllers/own-writes', () => {
   ];
   for (const { written, cached, outdated } of table) {
     it(`wrote ${written ?? 'nothing'}, sees ${cached ?? 'no version'}: ${outdated ? 'waits' : 'decides'}`, () => {
-      const writes = createOwnWrites();
+      const writes = trackUncachedWrites();
       if (written !== undefined) writes.note('a', at(written));
       assert.equal(writes.isOutdated('a', at(cached)), outdated);
     });
   }
 
   it('forgets a deleted object', () => {
-    const writes = createOwnWrites();
+    const writes = trackUncachedWrites();
     writes.note('a', at('5'));
     writes.forget('a');
     assert.equal(writes.isOutdated('a', at('1')), false);
   });
 
   it('tracks each object separately', () => {
-    const writes = createOwnWrites();
+    const writes = trackUncachedWrites();
     writes.note('a', at('5'));
     assert.equal(writes.isOutdated('b', at('1')), false);
   });

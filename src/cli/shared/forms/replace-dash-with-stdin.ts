@@ -5,7 +5,7 @@ import { UsageError } from '../../../base/usage-error.ts';
 const verbatimKeys = /^(cloud-init|raw|user)\./;
 
 /** Returns the arguments of a `set` command, with standard input in place of a value of `-`: `KEY -` or `KEY=-`. */
-export async function readDashValue(words: readonly string[]): Promise<readonly string[]> {
+export async function replaceDashWithStdin(words: readonly string[]): Promise<readonly string[]> {
   const [key = '', last] = words.slice(-2);
   // The trust password is read from standard input even without the dash.
   if (key === 'core.trust_password' && last === '-') return words.slice(0, -1);

@@ -22,9 +22,9 @@ import {
   type CephCommandArgs,
 } from './plan.ts';
 import { isOsdSafeToDestroy } from './osds.ts';
-import { readState, summarize, type CephState } from './read-report.ts';
+import { readState, summarizeCephState, type CephState } from './read-report.ts';
 
-export interface KeeperDeps extends AgentTools {
+export interface CephAdminDeps extends AgentTools {
   readonly tools: CephTools;
   readonly cephClusters: Informer<CephCluster>;
   readonly cephDisks: Informer<CephDisk>;
@@ -39,7 +39,7 @@ const scrubAgainMs = 3_600_000;
 /**
  * Runs only on the keeper, the member chosen to administer Ceph: reads Ceph's state, sends commands and reports the result.
  */
-export function createKeeperAgent(deps: KeeperDeps): Reconcile {
+export function createCephAdminAgent(deps: CephAdminDeps): Reconcile {
   const { cephClusters, cephDisks, memberName, tools } = deps;
   const scrubbedMs = new Map<string, number>();
   const isScrubDue = (order: CephCommandArgs): boolean => {
@@ -69,7 +69,7 @@ export function createKeeperAgent(deps: KeeperDeps): Reconcile {
 }
 
 async function look(
-  deps: KeeperDeps & { readonly isScrubDue: (order: CephCommandArgs) => boolean },
+  deps: CephAdminDeps & { readonly isScrubDue: (order: CephCommandArgs) => boolean },
   cluster: CephCluster,
   signal: AbortSignal,
 ): Promise<CephClusterStatusReport> {
@@ -84,7 +84,7 @@ async function look(
     return { ...cluster.status?.report, by, problem };
   }
   const { orders, ownsNoout } = planNoout(cluster, state);
-  const report = { by, ...summarize(state), ...readReplicationLayout(cluster), ownsNoout };
+  const report = { by, ...summarizeCephState(state), ...readReplicationLayout(cluster), ownsNoout };
   try {
     await applyChanges(deps, orders, signal);
     // The layout is reconciled first, so that a pool that is created below gets the reported layout.
@@ -100,7 +100,7 @@ async function look(
 }
 
 async function reconcileLayout(
-  deps: KeeperDeps,
+  deps: CephAdminDeps,
   cluster: CephCluster,
   state: CephState,
   signal: AbortSignal,
@@ -118,7 +118,7 @@ async function reconcileLayout(
 }
 
 /** Purges emptied OSDs once their members have stopped them. A running OSD would add itself to the map again. */
-async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
+async function purgeEmptied(deps: CephAdminDeps, state: CephState, signal: AbortSignal): Promise<void> {
   for (const osd of listLeavingOsds(deps.cephDisks.list(), state.osdmap)) {
     if (osd.isUp || !(await isOsdSafeToDestroy(deps.tools, osd, signal))) continue;
     await applyChanges(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
@@ -126,7 +126,7 @@ async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSig
 }
 
 async function applyChanges(
-  { tools, logger }: KeeperDeps,
+  { tools, logger }: CephAdminDeps,
   orders: readonly CephCommandArgs[],
   signal: AbortSignal,
 ): Promise<void> {

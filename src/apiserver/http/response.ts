@@ -45,7 +45,7 @@ export function statusResponse(status: Status): HttpResponse {
   );
 }
 
-export async function send(exchange: Exchange, answer: HttpResponse): Promise<void> {
+export async function sendResponse(exchange: Exchange, answer: HttpResponse): Promise<void> {
   const { request, response, method } = exchange;
   const isEarly = method !== 'HEAD' && isStillSending(request);
   const isIndented = answer.contentType === 'application/json' && wantsIndented(exchange);

@@ -9,7 +9,7 @@ import {
   AllocationRegistry,
   claimsOfNetwork,
   claimsOfPort,
-  type Claim,
+  type AllocationClaim,
 } from '../../reconcilers/network/claims.ts';
 import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -21,7 +21,7 @@ import { createPlacementFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
 
 /** The cluster state that all controllers share. */
-export interface World extends Omit<PlacementAccounting, 'close'> {
+export interface ClusterView extends Omit<PlacementAccounting, 'close'> {
   readonly informers: ControllerInformers;
   readonly references: References;
   readonly findPlace: FindPlacement;
@@ -37,11 +37,11 @@ export interface World extends Omit<PlacementAccounting, 'close'> {
   close(): void;
 }
 
-export function createWorld(
+export function createClusterView(
   informers: ControllerInformers,
   database: DatabaseView,
   compile: CompileExpression,
-): World {
+): ClusterView {
   const references = createReferences(informers);
   const books = createPlacementAccounting(informers, references);
   const indexes = createIndexes(informers);
@@ -74,7 +74,7 @@ function followClaims({ networks, networkPorts }: ControllerInformers) {
   const claims = new AllocationRegistry();
   const follow = <T extends KubernetesObject>(
     informer: Informer<T>,
-    claimsOf: (object: T) => readonly Claim[],
+    claimsOf: (object: T) => readonly AllocationClaim[],
   ) => {
     for (const object of informer.list()) claims.set(keyOf(object), claimsOf(object));
     return informer.subscribe(({ key, after }) => {

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { apiErrorFromResponse, unreachableError } from './to-api-error.ts';
 
-export interface ContentExchange {
+export interface StreamingRequest {
   readonly method: 'DELETE' | 'GET' | 'PUT';
   /** The path, including the query. */
   readonly path: string;
@@ -16,9 +16,9 @@ export interface ContentExchange {
  * Sends one request whose body or response may have any size. Resolves when the response starts, which the caller reads at
  * its own pace. Rejects with the API's error.
  */
-export async function sendContent(
+export async function sendStreamingRequest(
   endpoint: ApiEndpoint,
-  { method, path, body }: ContentExchange,
+  { method, path, body }: StreamingRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const connection = openApiConnection(endpoint);

@@ -4,14 +4,14 @@ import type { KubernetesObject } from '../api/meta.ts';
  * A controller's own writes that its cache may not show yet. Reconciling the older copy would cause a conflict, or
  * repeat a random choice with another result.
  */
-export interface OwnWrites {
+export interface UncachedWrites {
   readonly note: (key: string, written: KubernetesObject) => void;
   /** True while the copy is older than our write. The newer version will requeue the key. */
   readonly isOutdated: (key: string, cached: KubernetesObject) => boolean;
   readonly forget: (key: string) => void;
 }
 
-export function createOwnWrites(): OwnWrites {
+export function trackUncachedWrites(): UncachedWrites {
   const versions = new Map<string, bigint>();
   return {
     note(key, { metadata }) {

@@ -25,7 +25,10 @@ export function isReview({ served }: ResourceKind): boolean {
   return served.builtIn && reviewGroups.includes(served.group);
 }
 
-export async function answerReview(deps: ReviewDeps, context: ResourceContext): Promise<PlainJsonResult> {
+export async function serveAccessReview(
+  deps: ReviewDeps,
+  context: ResourceContext,
+): Promise<PlainJsonResult> {
   const { exchange, kind } = context;
   // Reviews need no permission, so their bodies count against the small memory budget of unauthenticated clients.
   exchange.body.countAs('strangers');

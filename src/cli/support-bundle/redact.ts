@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../base/json-object.ts';
 import type { ExaminedStrings } from './keep-allowlisted-values.ts';
 
-export type Scrub = (text: string) => string;
+export type RedactText = (text: string) => string;
 
 const mark = '(withheld)';
 // Only words of six characters or more are scrubbed, because shorter ones would match everywhere.
@@ -21,7 +21,7 @@ const shapes: readonly (readonly [RegExp, string])[] = [
  * Returns a scrubber for free text, where no allowlist applies. It removes anything that looks like a key, and every word of
  * a withheld value, unless that word is shown elsewhere anyway.
  */
-export function createScrub({ kept, withheld }: ExaminedStrings): Scrub {
+export function createRedactor({ kept, withheld }: ExaminedStrings): RedactText {
   const wordsOf = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(word) ?? []));
   const secret = wordsOf(withheld);
   const shown = wordsOf(kept);
@@ -32,7 +32,7 @@ export function createScrub({ kept, withheld }: ExaminedStrings): Scrub {
 }
 
 /** Formats as JSON, with every string scrubbed. */
-export function formatScrubbed(value: unknown, scrub: Scrub, indent = 2): string {
+export function formatRedacted(value: unknown, scrub: RedactText, indent = 2): string {
   return `${JSON.stringify(value, (_, one: unknown) => (typeof one === 'string' ? scrub(one) : one), indent)}\n`;
 }
 
@@ -54,19 +54,19 @@ const logFields = [
 ];
 
 /** Keeps only known fields of musterd's JSON lines. Other lines, such as a crash's stack trace, are scrubbed as free text. */
-export function scrubLog(log: string, scrub: Scrub): string {
+export function redactLog(log: string, scrub: RedactText): string {
   const lines = log.split(/^(\{.*)\n?/m);
   return lines.map((line, at) => (at % 2 === 0 ? scrub(line) : scrubEntry(line, scrub))).join('');
 }
 
-function scrubEntry(line: string, scrub: Scrub): string {
+function scrubEntry(line: string, scrub: RedactText): string {
   try {
     const entry = JSON.parse(line) as Readonly<Record<string, unknown>>; // the line begins with a brace
     const known = logFields
       .filter((name) => typeof entry[name] !== 'object')
       .map((name) => [name, entry[name]]);
     const error = isJsonObject(entry['err']) ? String(entry['err']['message']) : undefined;
-    return formatScrubbed({ ...Object.fromEntries(known), error }, scrub, 0);
+    return formatRedacted({ ...Object.fromEntries(known), error }, scrub, 0);
   } catch {
     return `${mark}\n`; // the line is truncated
   }

@@ -1,4 +1,4 @@
-import { withRevert } from '../../exec/revert.ts';
+import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import type { CloneOptions, Disk } from '../block/block-devices.ts';
 import { nameRawDisk } from '../raw/raw-device.ts';
 import { nameTemporaryDisk, nameReplacementDisk, volumeOrImageOfDisk } from './disk-names.ts';
@@ -46,7 +46,7 @@ export async function withTemporaryDisk(
 ): Promise<void> {
   const draft = nameTemporaryDisk(turn.pool, volumeOrImageOfDisk(name));
   await removeDiskIfExists(turn, draft);
-  await withRevert(async (revert) => {
+  await withUndoOnFailure(async (revert) => {
     revert.add(async () => removeDiskIfExists(await listPoolDisks(withoutCancellation(turn)), draft));
     await commitTemporaryDisk(turn, await make(draft), name);
   });

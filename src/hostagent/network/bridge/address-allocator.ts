@@ -27,7 +27,7 @@ export type Leases = ReadonlyMap<string, string>;
  * The address assignments of one network on this host. The first holder keeps an address, even if another NIC
  * reserves it later. All methods are synchronous, so that concurrent callers cannot get the same address.
  */
-export class AddressBook {
+export class AddressAllocator {
   readonly #seats = new Map<string, NicAddresses>();
   /** Maps each MAC and IP address to the ID of its holder. */
   readonly #holders = new Map<string, string>();

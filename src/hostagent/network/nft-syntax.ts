@@ -1,15 +1,15 @@
-export type Family = 'ip' | 'ip6';
-export const families: readonly Family[] = ['ip', 'ip6'];
+export type IpFamily = 'ip' | 'ip6';
+export const ipFamilies: readonly IpFamily[] = ['ip', 'ip6'];
 
 /** The lines of each chain, by its name. */
 export type Chains = Readonly<Record<string, readonly string[]>>;
 
-export function familyOf(address: string): Family {
+export function ipFamilyOf(address: string): IpFamily {
   return address.includes(':') ? 'ip6' : 'ip';
 }
 
-export function filterByIpFamily(family: Family, addresses: readonly string[]): readonly string[] {
-  return addresses.filter((address) => familyOf(address) === family);
+export function filterByIpFamily(family: IpFamily, addresses: readonly string[]): readonly string[] {
+  return addresses.filter((address) => ipFamilyOf(address) === family);
 }
 
 /** Returns a rule that matches a set of items, or no rule if there are none, because nft rejects an empty set. */

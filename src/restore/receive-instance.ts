@@ -22,7 +22,7 @@ import {
   remove,
   startJob,
   update,
-  type Job,
+  type RestoreJob,
 } from './restore-job.ts';
 
 export interface IncomingSnapshot extends Pick<Snapshot['spec'], 'expiresAt' | 'settings'> {
@@ -145,7 +145,7 @@ function requireIdle(instance: Instance): void {
 
 /** `names` maps each snapshot to receive to its name in this cluster. */
 async function fill<S extends IncomingSnapshot>(
-  job: Job,
+  job: RestoreJob,
   instance: Instance,
   sender: Sender<S>,
   names: ReadonlyMap<S, string>,
@@ -166,7 +166,7 @@ async function fill<S extends IncomingSnapshot>(
   await sender.write();
 }
 
-async function release({ user }: Job, held: Instance): Promise<Instance> {
+async function release({ user }: RestoreJob, held: Instance): Promise<Instance> {
   await update(user, held, () => ({ spec: { hold: null } }));
   return waitFor(
     user,
@@ -177,7 +177,7 @@ async function release({ user }: Job, held: Instance): Promise<Instance> {
   );
 }
 
-async function revert(job: Job, held: Instance, former: Snapshot | undefined): Promise<void> {
+async function revert(job: RestoreJob, held: Instance, former: Snapshot | undefined): Promise<void> {
   const released = await release(job, held);
   if (former !== undefined) await restoreSnapshot(job, job.user, released, former.metadata.name);
   await removeAll(job, snapshots, await listCreatedOrClaimedObjects(job, snapshots));
@@ -185,7 +185,7 @@ async function revert(job: Job, held: Instance, former: Snapshot | undefined): P
 
 /** Deletes the objects, and returns when their names are free again. */
 async function removeAll<T extends KubernetesObject>(
-  { user }: Job,
+  { user }: RestoreJob,
   resource: Resource<T>,
   objects: readonly T[],
 ): Promise<void> {

@@ -1,6 +1,6 @@
 import { memoize } from '../../base/memoize.ts';
 import { parseAccept } from '../http/accept.ts';
-import { type HttpResponse, jsonResponse, unknownPathResponse } from '../http/answer.ts';
+import { type HttpResponse, jsonResponse, unknownPathResponse } from '../http/response.ts';
 import { cachedDocumentResponse } from '../http/document.ts';
 import { type Exchange, headerOf } from '../http/exchange.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
