@@ -11,8 +11,8 @@ import { planMember } from '../reconcilers/maintenance/plan-member.ts';
 import { expectedAbsenceStep, type ExpectedAbsenceDeps } from '../reconcilers/member/awaited.ts';
 import { databaseRoleStep, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
 import {
-  decommissionStep,
-  decommissionUnjoinedStep,
+  deleteAfterEvacuationStep,
+  deleteUnjoinedMemberOnRequestStep,
   type DecommissionDeps,
 } from '../reconcilers/member/decommission.ts';
 import { pruneDiscardRequestsStep } from '../reconcilers/member/discards.ts';
@@ -101,14 +101,14 @@ export function createMemberController(
       informer: members,
       metadataSteps: [memberFinalizerStep, pruneDiscardRequestsStep],
       statusSteps: [
-        decommissionUnjoinedStep,
+        deleteUnjoinedMemberOnRequestStep,
         joinTokenStep,
         evacuationProgressStep,
         expectedAbsenceStep,
         onlineConditionStep,
         databaseRoleStep,
         instanceCountStep,
-        decommissionStep,
+        deleteAfterEvacuationStep,
       ],
       deletionSteps: [onlineConditionStep, databaseRoleStep, instanceCountStep, memberRemovalStep],
       depsFor: () => deps,

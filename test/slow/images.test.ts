@@ -100,7 +100,7 @@ describe('cluster: the life of an image', function () {
     assert.deepEqual(await readFiles('other'), ['create web', 'copy other', 'glad', 'one']);
   });
 
-  it('keeps the templates in an export, and the files as they were', async () => {
+  it('renders only the start templates after an export and import, and keeps rendered and edited files', async () => {
     const file = path.join(cluster().directory, 'web.tar');
     await muster(`export web ${file}`);
     await muster(`import ${file} back --target n2 --storage local`);

@@ -8,7 +8,7 @@ export const maxNameChars = 253;
 export const maxDefaultDepth = 32;
 const maxProjectChars = 8 * mebibyte;
 // The cost of one variable. It approximates memory use, not text length: an empty variable still takes memory.
-export const variableChars = 64;
+export const variableCostChars = 64;
 /** The cost of a port, a mount or another item of a service's key. */
 export const itemCostChars = 128;
 /** The longest command line or quoted value. Linux limits one argument of a program to half of this. */

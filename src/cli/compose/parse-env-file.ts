@@ -1,5 +1,5 @@
 import { DocumentError, type SourceLocation } from '../../documents/document-error.ts';
-import { checkValueLength, variableChars } from './limits.ts';
+import { checkValueLength, variableCostChars } from './limits.ts';
 import { substitute, type Scope } from './substitute.ts';
 
 export interface EnvFile {
@@ -33,7 +33,7 @@ export function parseEnvFile(
   const scope = { ...outer, lookUp: (name: string) => outer.lookUp(name) ?? variables.get(name) };
   while (skipToStatement(cursor)) {
     const site = { file, line: cursor.line, key: `${file}:${cursor.line}` };
-    outer.charge(variableChars, site);
+    outer.charge(variableCostChars, site);
     const name = isRaw ? take(cursor, /[^=\n]*/y) : readName(cursor);
     const hasValue = take(cursor, /[=:]?/y) !== '';
     const fill = (template: string): string => substitute(template, scope, site);

@@ -4,7 +4,7 @@ import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { MapFieldReader } from '../../documents/fields.ts';
 import type { ScalarNode } from '../../documents/node.ts';
 import { readAsKubectl, parseUnquotedScalar } from '../../documents/scalars.ts';
-import { variableChars } from './limits.ts';
+import { variableCostChars } from './limits.ts';
 import { parseEnvFile, type EnvFile } from './parse-env-file.ts';
 import { listItems, listPairs, quote, readText } from './setting.ts';
 import type { Scope } from './substitute.ts';
@@ -88,7 +88,7 @@ function readOwnVariables(service: MapFieldReader, scope: Scope): ReadonlyMap<st
     pairs.map(([name, given]) => {
       const value =
         given === undefined ? scope.lookUp(name) : readValue(name, given, (text) => scope.note(path, text));
-      scope.charge(variableChars + (value?.length ?? 0), service.placeOf('environment'));
+      scope.charge(variableCostChars + (value?.length ?? 0), service.placeOf('environment'));
       return [name, value];
     }),
   );

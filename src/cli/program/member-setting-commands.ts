@@ -26,7 +26,7 @@ export function addMemberSettingCommands(cluster: Command): void {
     .description("edit a member's settings in an editor; without a name, the cluster's")
     .action(
       lazyClusterAction(
-        async () => (await import('../shared/forms/edit-settings.ts')).editSettings,
+        async () => (await import('../shared/forms/edit-settings.ts')).editMemberOrCluster,
         editingMs,
       ),
     );

@@ -13,7 +13,7 @@ import type {
   StoreStatistics,
   Transaction,
   WatchCallback,
-  WatchEnd,
+  WatchEndCallback,
   WatchHandle,
 } from './store.ts';
 import type { TransactionIds } from './transaction-ids.ts';
@@ -72,7 +72,7 @@ export class ReplicatedStore implements WritableStore {
     return this.#state.range(prefix, options);
   }
 
-  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEnd): WatchHandle {
+  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEndCallback): WatchHandle {
     return this.#state.watch(prefix, fromRevision, deliver, ended);
   }
 

@@ -60,7 +60,7 @@ export interface StoreReader {
    * must not block. It gets an empty list when the revision advances without a matching change, for bookmarks. `ended`
    * is called once: with `Compacted` if this member missed too much, or with `Closed` at shutdown.
    */
-  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEnd): WatchHandle;
+  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEndCallback): WatchHandle;
 }
 
 export interface StoredEntry {
@@ -118,7 +118,7 @@ export interface Change {
 
 export type WatchCallback = (revision: number, changes: readonly Change[]) => void;
 
-export type WatchEnd = (error: ConsensusError) => void;
+export type WatchEndCallback = (error: ConsensusError) => void;
 
 export interface WatchHandle {
   close(): void;

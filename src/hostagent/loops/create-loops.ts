@@ -38,7 +38,7 @@ import { createSnapshotLoops } from './snapshot-loops.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createStopOrderLoop } from './stop-order-loop.ts';
 import { createTrashLoops } from './trash-loop.ts';
-import { createTunnelLoop } from './tunnel-loop.ts';
+import { createTunnelProbeLoop } from './tunnel-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
@@ -154,7 +154,7 @@ export function createLoops(
   const wireGuard = createWireGuardLoop(deps, informers, () => {
     for (const name of listTunnelled()) ofNetworks.queue.add(name);
   });
-  const tunnels = createTunnelLoop(deps, informers, (name): void => ofNetworks.queue.add(name));
+  const tunnels = createTunnelProbeLoop(deps, informers, (name): void => ofNetworks.queue.add(name));
   const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent, { ...wireGuard, ...tunnels });
 
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = buildRelatedKeyStreams(informers, deps);

@@ -21,7 +21,7 @@ import { createPolicyReconciler, type ReconcilePolicies } from '../network/polic
 import { createRecordStore } from '../record-store.ts';
 import { sendStatusEntryToLeader } from '../report-member-status-entry.ts';
 import { queueOf } from './loop.ts';
-import type { TunnelReport } from './tunnel-loop.ts';
+import type { TunnelProbeReport } from './tunnel-loop.ts';
 import type { WireGuardLoop } from './wireguard-loop.ts';
 
 export function createNetworkLoop(
@@ -30,7 +30,7 @@ export function createNetworkLoop(
   strays: StrayList,
   bgp: Pick<BgpAgent, 'sessionsOf'>,
   tunnels: Pick<WireGuardLoop, 'findProblem'> & {
-    readonly findReport: (network: string) => TunnelReport | undefined;
+    readonly findReport: (network: string) => TunnelProbeReport | undefined;
   },
 ) {
   const { host } = deps;

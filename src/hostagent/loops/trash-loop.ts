@@ -13,7 +13,7 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../record-store.ts';
-import { measureShortage } from '../storage/shortage.ts';
+import { computeTrashBytesToFree } from '../storage/shortage.ts';
 import { StrayItems, type StrayRecord } from '../trash/stray-items.ts';
 import { reconcileItem } from '../trash/trash-agent.ts';
 import { TrashSpaceReclaimer } from '../trash/trash-space-reclaimer.ts';
@@ -62,7 +62,7 @@ export function createTrashLoops(
   const findPart = (pool: string) =>
     pools.get(pool)?.status?.members?.find(({ name }) => name === deps.memberName);
   const spaceQueue = queueOf(deps, 'trash space', 2, async (pool, signal) => {
-    const isShort = measureShortage(await disks.measure(pool, signal)) > 0;
+    const isShort = computeTrashBytesToFree(await disks.measure(pool, signal)) > 0;
     // A deletion's promise relies on this report.
     if (isShort !== (findPart(pool)?.shortOfSpace ?? false)) wake.pool(pool);
     await space.relieve(pool, isShort, signal);

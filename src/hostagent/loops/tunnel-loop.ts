@@ -15,7 +15,7 @@ import { explainTunnel, probeTunnel } from '../network/probe-tunnel.ts';
 import { geneveOptionBytes, probeBridge } from '../ovn/probe-bridge.ts';
 import { queueOf } from './loop.ts';
 
-export interface TunnelReport {
+export interface TunnelProbeReport {
   readonly unreachable: NetworkStatusMember['unreachable'];
   /** Packets have reached every peer. */
   readonly isOpen: boolean;
@@ -30,15 +30,15 @@ const isOtherMesh = createChangePredicate(({ metadata, status }: Network) => [
 ]);
 
 /** Probes the tunnels to the other members. `wake` is called with a network whose result has changed. */
-export function createTunnelLoop(
+export function createTunnelProbeLoop(
   deps: HostAgentDeps,
   { clusters, networks }: AgentInformers,
   wake: (network: string) => void,
 ) {
   const { clock, host, memberName } = deps;
-  const reports = new Map<string, TunnelReport>();
+  const reports = new Map<string, TunnelProbeReport>();
 
-  async function probe(network: Network, signal: AbortSignal): Promise<TunnelReport> {
+  async function probe(network: Network, signal: AbortSignal): Promise<TunnelProbeReport> {
     const spec = buildNetworkSpec(network, memberName, clusters.get(clusterName));
     const link = isOvn(network) ? { interface: probeBridge, mtu: spec.mtu + geneveOptionBytes } : spec;
     const peers = listTargets(network).filter(

@@ -23,7 +23,7 @@ import { findPoolRole, deletionAwaitsOtherMembers } from './shared/pool-role.ts'
 import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
 import type { HostPaths } from '../host-paths.ts';
 import { requireSymlinkSafeSource, isPoolSourceSafeToModify } from './require-symlink-safe-source.ts';
-import { measureShortage } from './shortage.ts';
+import { computeTrashBytesToFree } from './shortage.ts';
 
 /** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
@@ -323,7 +323,7 @@ function roundUsage(
   return {
     totalBytes,
     usedBytes: isClose ? before : usedBytes,
-    ...(measureShortage(usage) > 0 && { shortOfSpace: true }),
+    ...(computeTrashBytesToFree(usage) > 0 && { shortOfSpace: true }),
   };
 }
 

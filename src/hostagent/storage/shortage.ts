@@ -7,7 +7,7 @@ import type { LocatedPool } from './locate-pool.ts';
 /** The size of a disk in bytes, if it has one. */
 export type SpaceNeed = number | 'unknown';
 
-export function readAvailableBytes({
+export function availableBytesOfPool({
   totalBytes,
   usedBytes,
   availableBytes = totalBytes - usedBytes,
@@ -16,8 +16,8 @@ export function readAvailableBytes({
 }
 
 /** Returns how many bytes the trash has to give up in this pool; 0 or less for none. */
-export function measureShortage(usage: PoolUsage): number {
-  const availableBytes = readAvailableBytes(usage);
+export function computeTrashBytesToFree(usage: PoolUsage): number {
+  const availableBytes = availableBytesOfPool(usage);
   const lacksMetadata = (usage.health?.metadataPercent ?? 0) > 100 * (1 - minFreeShare);
   return Math.max(minFreeShare * (usage.usedBytes + availableBytes) - availableBytes, lacksMetadata ? 1 : 0);
 }

@@ -10,7 +10,7 @@ import { withProgress } from '../transfer/transfer-progress.ts';
 import { keepTreeAsBase } from '../transfer/tree-bases.ts';
 import { scanCopyRequirements } from './content/scan-copy-requirements.ts';
 import { flushStep } from './content/flush-step.ts';
-import { measureTree } from './content/measure-tree.ts';
+import { measureVolumeWithSnapshots } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
 import { collectSubvolumes, buildListSubvolumesCommand, encodeSubvolumes } from './content/subvolumes.ts';
 import { trackCopyProgress } from './content/track-copy.ts';
@@ -65,7 +65,7 @@ export function createTreeDriver(
   return {
     observe: (pool, signal) => observe(deps, pool, signal),
     measure: (pool, signal) => measure(deps, pool, signal),
-    measureVolume: (pool, volume, signal) => measureTree(deps, pool, volume, signal),
+    measureVolume: (pool, volume, signal) => measureVolumeWithSnapshots(deps, pool, volume, signal),
     async apply(pool, step, signal, report = () => undefined) {
       await applyStep(deps, pool, step, report, signal);
       await flushStep(deps.files, pool, step, signal);

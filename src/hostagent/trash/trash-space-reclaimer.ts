@@ -15,7 +15,7 @@ import { type AgentTools, uidOf } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { namespaceOfVolume } from '../instance/names.ts';
 import type { PoolUsage } from '../storage/driver.ts';
-import { type SpaceNeed, measureShortage, readAvailableBytes } from '../storage/shortage.ts';
+import { type SpaceNeed, computeTrashBytesToFree, availableBytesOfPool } from '../storage/shortage.ts';
 
 export interface TrashSpaceDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events'> {
   readonly disks: Pick<InstanceDisks, 'isBusy' | 'measure' | 'measureVolume' | 'releaseSpace'>;
@@ -64,7 +64,9 @@ export class TrashSpaceReclaimer {
     for (const item of listTrashItemsOverLimit(deps.listItems(pool).filter(isTrashItemEvictable)))
       await dropTrashItem(deps, item, `pool ${pool} has too many items of this namespace`, signal);
     if (!isShort) return;
-    while (await this.#dropOne(pool, { cause: 'is short of space', findLack: measureShortage }, signal))
+    while (
+      await this.#dropOne(pool, { cause: 'is short of space', findLack: computeTrashBytesToFree }, signal)
+    )
       signal.throwIfAborted();
   }
 
@@ -72,11 +74,11 @@ export class TrashSpaceReclaimer {
   async reclaim(pool: string, volume: string, need: SpaceNeed, signal: AbortSignal): Promise<boolean> {
     const { disks } = this.#deps;
     // A disk without a size may never fit. It gets the space of other namespaces only if the pool is seen to be short.
-    const isProven = need !== 'unknown' || measureShortage(await disks.measure(pool, signal)) > 0;
+    const isProven = need !== 'unknown' || computeTrashBytesToFree(await disks.measure(pool, signal)) > 0;
     const only = isProven ? undefined : namespaceOfVolume(volume);
     const findLack = (usage: PoolUsage, trashBytes: number): number => {
       if (need === 'unknown') return 1;
-      const lackBytes = need - readAvailableBytes(usage);
+      const lackBytes = need - availableBytesOfPool(usage);
       return lackBytes > trashBytes ? 0 : lackBytes;
     };
     if (!(await this.#dropOne(pool, { cause: 'needs the space for a new disk', findLack, only }, signal)))

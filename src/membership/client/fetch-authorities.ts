@@ -2,7 +2,7 @@ import { authorityPath, type CaResponse } from '../../api/cluster/authority.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import type { Clock } from '../../base/clock.ts';
 import { openApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
-import { mergeAuthorities } from './kubeconfig-authorities.ts';
+import { replaceClusterCasInBundle } from './kubeconfig-authorities.ts';
 import { createRequester } from '../../runtime/request.ts';
 
 const deadlineMs = 10_000;
@@ -41,5 +41,5 @@ export async function fetchTrustedCaBundle(
 ): Promise<string> {
   const answer = await fetchAuthorities(endpoint, clock, signal);
   if (answer === undefined) return endpoint.caPem;
-  return mergeAuthorities(endpoint.caPem, { clusterPems: answer.certificates, keepsOthers: true });
+  return replaceClusterCasInBundle(endpoint.caPem, { clusterPems: answer.certificates, keepsOthers: true });
 }

@@ -27,7 +27,7 @@ export function withAuthorities<T extends KubeconfigWithCas>(
 ): T | undefined {
   const before = findAuthorities(file);
   if (before === undefined) return undefined;
-  const merged = mergeAuthorities(Buffer.from(before, 'base64').toString(), authorities);
+  const merged = replaceClusterCasInBundle(Buffer.from(before, 'base64').toString(), authorities);
   const after = Buffer.from(merged).toString('base64');
   if (after === before) return undefined;
   return {
@@ -41,7 +41,7 @@ export function withAuthorities<T extends KubeconfigWithCas>(
 }
 
 /** Like `withAuthorities`, for a PEM bundle. */
-export function mergeAuthorities(
+export function replaceClusterCasInBundle(
   before: string,
   { clusterPems, anchorPem, keepsOthers = false }: Authorities,
 ): string {

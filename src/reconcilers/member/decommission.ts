@@ -20,7 +20,7 @@ export interface DecommissionDeps extends MemberFinalizerDeps, RemovalDeps {
 }
 
 /** Carries out `spec.evacuation.remove`: instances first, then Ceph's data, then the Member. Each step can be repeated. */
-export const decommissionStep: Step<Draft<Member>, DecommissionDeps> = {
+export const deleteAfterEvacuationStep: Step<Draft<Member>, DecommissionDeps> = {
   async run(draft, deps, signal) {
     const { metadata, spec, status } = draft;
     if (spec.evacuation?.remove !== true) return settled;
@@ -41,7 +41,9 @@ export const decommissionStep: Step<Draft<Member>, DecommissionDeps> = {
 };
 
 /** Decommissions a Member that has no host, as after a restore. For such a Member, the regular steps end at `joined`. */
-export const decommissionUnjoinedStep: Step<Draft<Member>, DecommissionDeps> = {
+export const deleteUnjoinedMemberOnRequestStep: Step<Draft<Member>, DecommissionDeps> = {
   run: (draft, deps, signal) =>
-    deps.isInDatabase(draft.metadata.name) === false ? decommissionStep.run(draft, deps, signal) : settled,
+    deps.isInDatabase(draft.metadata.name) === false
+      ? deleteAfterEvacuationStep.run(draft, deps, signal)
+      : settled,
 };

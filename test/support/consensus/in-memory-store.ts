@@ -11,7 +11,7 @@ import type {
   StoreStatistics,
   Transaction,
   WatchCallback,
-  WatchEnd,
+  WatchEndCallback,
   WatchHandle,
 } from '../../../src/consensus/store/store.ts';
 import { StoreCounters } from '../../../src/consensus/store/store-counters.ts';
@@ -65,7 +65,7 @@ export class InMemoryStore implements WritableStore {
     return this.#state.range(prefix, options);
   }
 
-  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEnd): WatchHandle {
+  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEndCallback): WatchHandle {
     return this.#state.watch(prefix, fromRevision, deliver, ended);
   }
 

@@ -58,6 +58,7 @@ function listCases(image: VolumeImage): Readonly<Record<StorageStep['action'], r
     attachVolume: 'follows every cut',
     openPool: 'follows every cut',
     removeLeftovers: 'follows every cut',
+    keepBase: 'only renames the base of a later transfer, which sends everything if it has none',
     closePool: 'stores nothing',
     releaseSpace: 'stores nothing',
     deletePool: 'leaves no storage to cut',

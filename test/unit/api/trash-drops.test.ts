@@ -5,7 +5,7 @@ import {
   isTrashItemEvictable,
   listTrashItemsOverLimit,
 } from '../../../src/api/storage/trash-drops.ts';
-import { measureShortage } from '../../../src/hostagent/storage/shortage.ts';
+import { computeTrashBytesToFree } from '../../../src/hostagent/storage/shortage.ts';
 import { buildTrashItem } from '../../support/build-objects.ts';
 
 describe('trash: automatic purging in a pool', () => {
@@ -28,7 +28,7 @@ describe('trash: automatic purging in a pool', () => {
       { usedBytes: 5, health: { metadataPercent: 95 } },
     ];
     assert.deepEqual(
-      usages.map((usage) => measureShortage({ totalBytes: 100, ...usage })),
+      usages.map((usage) => computeTrashBytesToFree({ totalBytes: 100, ...usage })),
       [0, 5, 7, 1],
     );
   });

@@ -22,7 +22,10 @@ import { getReplicator } from '../../replicator/replicators.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 
 /** Edits a member, or without a name the cluster. */
-export async function editSettings(connection: ClusterConnection, member: string | undefined): Promise<void> {
+export async function editMemberOrCluster(
+  connection: ClusterConnection,
+  member: string | undefined,
+): Promise<void> {
   const { clusterApi, signal } = connection;
   if (member !== undefined) {
     await editObject(connection, members, await getMember(clusterApi, member, signal), { form: memberForm });
@@ -38,7 +41,7 @@ export async function editSettings(connection: ClusterConnection, member: string
 
 /** Edits an instance, or without a name the cluster, like `lxc config edit`. */
 export async function editInstance(connection: ClusterConnection, name: string | undefined): Promise<void> {
-  if (name === undefined) return editSettings(connection, undefined);
+  if (name === undefined) return editMemberOrCluster(connection, undefined);
   await editObject(connection, instances, await getInstance(connection, name), {
     form: instanceForm,
     site: { isInUse: true },

@@ -9,7 +9,7 @@ import type {
   StoredEntry,
   StoreReader,
   WatchCallback,
-  WatchEnd,
+  WatchEndCallback,
   WatchHandle,
   WriteOperation,
 } from '../store.ts';
@@ -90,7 +90,7 @@ export class StoreState implements StoreReader {
     return { revision, ...this.#keys.range(prefix, overlay, options) };
   }
 
-  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEnd): WatchHandle {
+  watch(prefix: string, fromRevision: number, deliver: WatchCallback, ended: WatchEndCallback): WatchHandle {
     this.#refuseCompacted(fromRevision, 'watching from');
     const missed = [...this.#history.after(fromRevision)];
     return this.#watches.open({ prefix, fromRevision, deliver, ended }, missed, this.#revision);

@@ -1,11 +1,11 @@
 import { ConsensusError } from '../../consensus-error.ts';
 import type { RevisionRecord } from './history.ts';
-import type { Change, WatchCallback, WatchEnd, WatchHandle } from '../store.ts';
+import type { Change, WatchCallback, WatchEndCallback, WatchHandle } from '../store.ts';
 
 interface Watcher {
   readonly prefix: string;
   readonly deliver: WatchCallback;
-  readonly ended: WatchEnd;
+  readonly ended: WatchEndCallback;
   /** The watcher gets only changes above this revision. */
   readonly fromRevision: number;
   isOpen: boolean;

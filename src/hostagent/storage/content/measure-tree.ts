@@ -5,7 +5,7 @@ import { findEntry, inspectPool, parseSnapshot } from './tree-entries.ts';
 import type { TreeDriver } from './trees.ts';
 
 /** See `StorageDriver.measureVolume`. */
-export async function measureTree(
+export async function measureVolumeWithSnapshots(
   { files, trees }: TreeDriver,
   pool: PoolRef,
   volume: string,

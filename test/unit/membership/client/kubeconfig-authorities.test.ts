@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createAuthority } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import {
-  mergeAuthorities,
+  replaceClusterCasInBundle,
   withAuthorities,
   type Authorities,
   type KubeconfigWithCas,
@@ -48,7 +48,7 @@ describe('runtime: CAs of a kubeconfig', () => {
     );
     assert(former !== undefined && next !== undefined && anchor !== undefined);
     const merge = (before: readonly string[], authorities: Authorities) =>
-      mergeAuthorities(before.join(''), authorities);
+      replaceClusterCasInBundle(before.join(''), authorities);
     const keeping = { clusterPems: [next, former], keepsOthers: true };
     assert.equal(merge([former, next], { anchorPem: anchor }), former + next + anchor);
     assert.equal(merge([former, anchor], keeping), next + former + anchor);

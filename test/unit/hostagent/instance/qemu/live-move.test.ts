@@ -24,7 +24,7 @@ describe('a live move', () => {
     assert.equal(sent, 10_000_000);
   });
 
-  it('uses the first CPU baseline that the member supports', () => {
+  it('uses the first CPU baseline that names a group of the member, or no group', () => {
     const cpuBaselines = [{ clusterGroup: 'amd', model: 'EPYC' }, { model: 'Nehalem' }];
     const find = (groups: string[]) =>
       findCpuBaseline({ spec: { cpuBaselines } }, { spec: { address: '', groups } });
