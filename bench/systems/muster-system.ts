@@ -19,7 +19,7 @@ import { createLogger } from '../../src/base/logger.ts';
 import { chooseAgent } from '../../src/runtime/api-connection.ts';
 import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
 import { createInformer } from '../../src/runtime/create-informer.ts';
-import { runRemote } from '../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../src/runtime/exec-in-instance.ts';
 import { startBenchCluster, type BenchCluster } from '../kit/bench-cluster.ts';
 import { sendRequest } from './send-request.ts';
 import { forEachAtOnce, namesOf, timeoutMs, pools, type DiskSystem, type Launch } from './system.ts';
@@ -210,7 +210,7 @@ export class MusterSystem implements DiskSystem {
     const { stdout, stderr } = process;
     const words = command.map((word) => `command=${encodeURIComponent(word)}`).join('&');
     const asked = `${instancesPath}/${name}/exec?${words}&stdout=true&stderr=true`;
-    const program = await runRemote(this.endpoint, asked, { stdout, stderr }, this.#agent);
+    const program = await execInInstance(this.endpoint, asked, { stdout, stderr }, this.#agent);
     assert.equal(await program.ended, 0);
   }
 

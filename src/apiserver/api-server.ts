@@ -69,7 +69,7 @@ import type { ReadUsage } from './verbs/read/serve-resource-metrics.ts';
 import { createOwnershipIndex } from './builtin-controllers/ownership-index.ts';
 import { startControllers } from './builtin-controllers/start-controllers.ts';
 import type { StreamedSubresource } from './subresources/streamed-subresource.ts';
-import { createStringCipher } from './web/seals.ts';
+import { createStringCipher } from './web/string-cipher.ts';
 import { Sessions } from './web/sessions.ts';
 import { createWebRoute } from './web/web-route.ts';
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 import { CommanderError } from 'commander';
 import { buildProgram } from './program/build-program.ts';
-import { escapeConsole } from './shared/escape-console.ts';
+import { sanitizeConsoleOutput } from './shared/sanitize-console.ts';
 import { formatError } from './shared/format-error.ts';
 import { UsageError } from '../base/usage-error.ts';
 
-escapeConsole(console);
+sanitizeConsoleOutput(console);
 try {
   await buildProgram().parseAsync();
 } catch (error) {

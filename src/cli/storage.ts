@@ -14,7 +14,7 @@ import { UsageError } from '../base/usage-error.ts';
 import { waitUntilCreated } from './shared/wait-until-ready.ts';
 import { readKeyValues } from '../lxd/arguments/key-values.ts';
 import { readPoolSettings } from '../lxd/pool-settings.ts';
-import { readInput, type InputFlags } from './shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from './shared/forms/read-input.ts';
 import { editObject } from './shared/forms/edit-object.ts';
 import { patchSpec } from '../lxd/translate-config.ts';
 import { poolForm } from '../lxd/forms/storage-forms.ts';
@@ -76,7 +76,7 @@ export async function createPool(
   const { source, ...others } = Object.fromEntries(pairs);
   const settings = readPoolSettings(others);
   const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses other values
-  const given = await readInput(connection, storagePools, {
+  const given = await readInputDocument(connection, storagePools, {
     input,
     form: poolForm,
     stored,

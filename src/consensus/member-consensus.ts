@@ -13,7 +13,7 @@ import { RaftHandover } from './membership/raft-handover.ts';
 import type { Membership, PeerDirectory } from './membership/membership.ts';
 import { mirrorPeers, readPeersFile } from './membership/peers-file.ts';
 import { RaftMembership } from './membership/raft-membership.ts';
-import { registerSelf } from './membership/register-self.ts';
+import { updateOwnPeerEntry } from './membership/register-self.ts';
 import { StoredPeerDirectory } from './membership/stored-peer-directory.ts';
 import { LeaderReports } from './peer/leader-reports.ts';
 import type { PeerServer } from './peer/peer-server.ts';
@@ -164,7 +164,7 @@ class MemberConsensus implements Consensus {
     const running = this.#startMembership({ ...parts, engine, peers });
     this.#running = running;
     this.#onClose(() => running.handover.handOver());
-    const registration = registerSelf({ self, store: this.store, bootstrap, clock, logger });
+    const registration = updateOwnPeerEntry({ self, store: this.store, bootstrap, clock, logger });
     this.#onClose(() => registration.close());
     if (!bootstrap) return;
     using deadline = createDeadline(clock, bootstrapLimitMs, 'writing the first member of the cluster');

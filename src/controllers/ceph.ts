@@ -23,7 +23,7 @@ import {
   listDeletionBlockers,
   type TeardownDeps,
   type CephKeysDeps,
-} from '../reconcilers/ceph/life.ts';
+} from '../reconcilers/ceph/lifecycle.ts';
 import { chooseMonitorsStep } from '../reconcilers/ceph/monitors.ts';
 import { rollingRestartStep } from '../reconcilers/ceph/restarts.ts';
 import { inUseStep, inUseProtectionStep } from '../reconcilers/in-use.ts';

@@ -47,7 +47,7 @@ import { createSnapshotScheduleController, withProfileSchedules } from './snapsh
 import { createStoragePoolController } from './storage-pool.ts';
 import { createStorageVolumeController } from './storage-volume.ts';
 import { createReplicatorController } from './transfer/replicator.ts';
-import type { TransferClients } from './transfer/side.ts';
+import type { TransferClients } from './transfer/transfer-endpoint.ts';
 import { createTransferController } from './transfer/transfer.ts';
 import { createTrashController } from './trash.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';

@@ -2,7 +2,7 @@ import { isTrue } from '../api/conditions.ts';
 import type { NetworkPort } from '../api/generated/network-port.ts';
 import { networkPorts as resource } from '../api/generated/resources.ts';
 import { keyInNamespaceOf } from '../api/resource.ts';
-import { portAllocationStep, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
+import { nicAddressAllocationStep, type PortAllocationDeps } from '../reconcilers/network/port-allocation.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { hasNetworkTopologyChanged } from './views/network-changes.ts';
@@ -21,7 +21,7 @@ export function createNetworkPortController(
     {
       resource,
       informer: networkPorts,
-      statusSteps: [portAllocationStep],
+      statusSteps: [nicAddressAllocationStep],
       depsFor: (port) => ({
         claims,
         getNetwork: (name) => networks.get(name),

@@ -19,7 +19,7 @@ import { readinessStep } from '../reconcilers/network/readiness.ts';
 import type { ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { tunnelMeshStep, type TunnelMeshDeps } from '../reconcilers/network/joined.ts';
 import { peeringStep, type PeeringDeps } from '../reconcilers/network/peering.ts';
-import { claimsOf } from '../reconcilers/network/subnet-claims.ts';
+import { subnetClaimsOf } from '../reconcilers/network/subnet-claims.ts';
 import { awaitOvnProgrammedStep } from '../reconcilers/ovn/programmed.ts';
 import { requireNetworkAclsStep, type RequireNetworkAclsDeps } from '../reconcilers/policy/completeness.ts';
 import type { InformerChange } from '../runtime/informer.ts';
@@ -133,7 +133,7 @@ function listRouted({ metadata }: Network, all: readonly Network[]): readonly st
 
 /** Other networks may be waiting for the subnet, or may have been given the same one concurrently. */
 function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
-  const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : claimsOf(network));
+  const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : subnetClaimsOf(network));
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
 }
 

@@ -7,7 +7,7 @@ import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
 import { watchServices } from './exec/service.ts';
 import { createInformers, type AgentInformers } from './informers.ts';
-import { InputSources } from './instance/inputs/input-sources.ts';
+import { SecretAndConfigMapWatches } from './instance/inputs/input-sources.ts';
 import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
 import { runDriftLoop } from './loops/drift-loop.ts';
@@ -88,7 +88,7 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
   const importJobs = createJobs({ maxAtOnce: 2, spare: Infinity, signal });
   const arrivals = new IncomingMoveJobs(deps.clock, signal);
   const fetches = new IncomingMoveJobs(deps.clock, signal);
-  const inputSources = new InputSources(deps.createInformer, deps.clock, signal);
+  const inputSources = new SecretAndConfigMapWatches(deps.createInformer, deps.clock, signal);
   const loops = createLoops({ ...deps, arrivals, fetches, inputSources }, informers, jobs, importJobs);
   inputSources.onChange = (key) => loops.instances.queue.add(key);
   for (const { queue, keys } of Object.values(loops)) keys.feed(queue, signal);

@@ -15,7 +15,7 @@ export type ResolvePath = (path: string, signal: AbortSignal) => Promise<string>
  * helpers that mount, listen and connect apply it themselves. Each call is a process, because the path may be on a file
  * server that hangs.
  */
-export interface HostPaths {
+export interface HostPathSymlinkGuard {
   readonly resolve: ResolvePath;
   /** Records a granted directory. From now on, no symlink below it is followed, even after the grant is revoked. */
   recordGrant(path: string, signal: AbortSignal): Promise<void>;
@@ -29,7 +29,7 @@ export interface HostPaths {
 
 const timeoutMs = 10_000;
 
-export function createHostPaths(commands: CommandRunner, ledger: string): HostPaths {
+export function createHostPathSymlinkGuard(commands: CommandRunner, ledger: string): HostPathSymlinkGuard {
   const run = (verb: string, words: readonly string[], signal: AbortSignal): Promise<string> =>
     commands.run({ program: diskProgram, args: [verb, ledger, ...words], timeoutMs }, signal);
   return {

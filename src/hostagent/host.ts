@@ -8,7 +8,7 @@ import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
 import { removeStaleTempFiles } from './exec/remove-stale-temp-files.ts';
-import { createHostPaths, type HostPaths } from './host-paths.ts';
+import { createHostPathSymlinkGuard, type HostPathSymlinkGuard } from './host-paths.ts';
 import { createAgentDirectories, type HostAgentPaths } from './host-agent-paths.ts';
 import { createCompressor, type Compress } from './image/compress.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
@@ -58,7 +58,10 @@ import type { Accelerator } from './instance/qemu/cpu/cpu-model.ts';
 import { createQemuDriver } from './instance/qemu/qemu-driver.ts';
 import { ZoneServer } from './zone/zone-server.ts';
 import { BgpSpeaker } from './bgp/bgp-speaker.ts';
-import { createObstacleFinder, type FindObstacles } from './network/foreign/foreign-firewalls.ts';
+import {
+  createBlockingFirewallFinder,
+  type FindBlockingFirewalls,
+} from './network/foreign/foreign-firewalls.ts';
 
 /**
  * `real` manages this host. `sim` only simulates it, for tests. `isolated` is the simulation for users' manifests, which also
@@ -105,14 +108,14 @@ export interface Host {
   readonly zones: ZoneServer;
   readonly bgp: BgpSpeaker;
   /** Finds other firewalls that block a bridge. Absent where networks are simulated. */
-  readonly findObstacles?: FindObstacles;
+  readonly findObstacles?: FindBlockingFirewalls;
   /** Absent where storage is simulated. */
   readonly encryption?: HostEncryption;
   /** Reads the host's settings for the Member's status. Absent where instances are simulated. */
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostAgentPaths;
   /** Guards host paths against symlinks that instances have created. Absent where instances are simulated. */
-  readonly paths?: HostPaths;
+  readonly paths?: HostPathSymlinkGuard;
   /** Copies a host directory into a volume. Absent where volumes have no files. */
   readonly fill?: (
     filling: DirectoryCopyRequest,
@@ -154,7 +157,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     commands,
     hasKernel: true,
     places,
-    paths: createHostPaths(commands, places.grants),
+    paths: createHostPathSymlinkGuard(commands, places.grants),
     imageStore,
     cgroupVersion: lxcHost.cgroups.memory,
     encryption: createHostEncryption(commands, dataDir, places.ceph),
@@ -170,7 +173,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     guard: createWatchdogProcess({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     bgp: new BgpSpeaker(commands, clock, places),
-    findObstacles: createObstacleFinder(commands, clock),
+    findObstacles: createBlockingFirewallFinder(commands, clock),
     zones: new ZoneServer(commands, clock, places.zones),
     storage: {
       btrfs: withHungDiskGuard(createBtrfsDriver({ ...trees, directory: places.pools }), clock),

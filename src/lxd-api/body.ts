@@ -111,7 +111,7 @@ export async function readBody(
  * Drains the body of a refused request, because many clients read no reply while they write. The caller closes the connection
  * if the request is still incomplete.
  */
-export async function discardUpload(request: IncomingMessage, clock: Clock): Promise<void> {
+export async function drainRequestBody(request: IncomingMessage, clock: Clock): Promise<void> {
   if (request.complete || request.destroyed) return;
   using deadline = createDeadline(clock, discardMs, 'discarding an upload');
   // An abandoned async iterator still listens, and would keep the stream paused.

@@ -3,7 +3,7 @@ import { defaultNamespace } from '../api/names.ts';
 import { createEventLoopYielder } from '../base/pacer.ts';
 import { parseFilter } from '../lxd/views/parse-filter.ts';
 import type { Call } from './call.ts';
-import { formatJson, syncResponse, type Reply } from './reply.ts';
+import { stringifyWithLxdNames, syncResponse, type Reply } from './reply.ts';
 
 /** Returns `/1.0/SEGMENTS`, with `?project=` unless that is the default one. */
 export function pathOf(segments: readonly string[], project = defaultNamespace): string {
@@ -22,7 +22,7 @@ export async function replyWithList<T extends object>(
   const pace = createEventLoopYielder(clock);
   const chosen = [];
   for (const view of views) {
-    if (passes(filter === '' ? view : (JSON.parse(formatJson(view)) as T))) chosen.push(view);
+    if (passes(filter === '' ? view : (JSON.parse(stringifyWithLxdNames(view)) as T))) chosen.push(view);
     await pace();
   }
   return syncResponse(recursion === 0 ? chosen.map(locate) : chosen);

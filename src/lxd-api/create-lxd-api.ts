@@ -5,7 +5,7 @@ import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
-import { discardUpload, readBody } from './body.ts';
+import { drainRequestBody, readBody } from './body.ts';
 import { isTrusted, type Call, type Caller, type Route, type ServerFacts } from './call.ts';
 import { readProjectName } from './objects.ts';
 import { Operations } from './operations.ts';
@@ -49,7 +49,7 @@ export function createLxdApi(deps: LxdApiDeps): LxdApi {
         // After a 408, do not drain the rest of the body, because it has already missed its deadline.
         const isLate = toLxdError(error)?.code === 408;
         if (isTrusted({ caller }) && !response.headersSent && !isLate)
-          await discardUpload(request, deps.clock);
+          await drainRequestBody(request, deps.clock);
         if (!request.complete && !response.headersSent) response.setHeader('connection', 'close');
         const isOver = response.headersSent || response.statusCode === 101 || request.socket.destroyed;
         const known = toLxdError(error);

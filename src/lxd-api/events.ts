@@ -5,7 +5,7 @@ import { createLifecycleReader } from '../lxd/views/lifecycle.ts';
 import { pause } from '../runtime/backoff.ts';
 import type { Call } from './call.ts';
 import { pathOf, widenToAllProjects } from './collection.ts';
-import { formatJson, LxdError } from './reply.ts';
+import { stringifyWithLxdNames, LxdError } from './reply.ts';
 import { acceptWebSocket } from './upgrade.ts';
 
 type Send = (type: string, project: string, metadata: object) => void;
@@ -27,7 +27,9 @@ export async function serveEvents(given: Call): Promise<undefined> {
   const send: Send = (type, project, metadata) => {
     if (!wants(type) || (call.namespace !== '' && project !== call.namespace)) return;
     const timestamp = new Date(call.clock.now()).toISOString();
-    socket.send(formatJson({ type, timestamp, metadata, location: call.server.memberName, project }));
+    socket.send(
+      stringifyWithLxdNames({ type, timestamp, metadata, location: call.server.memberName, project }),
+    );
     if (socket.bufferedAmount > maxBufferedBytes) socket.terminate();
   };
   const unsubscribe = call.operations.subscribe(call.caller, ({ project, shown }) =>

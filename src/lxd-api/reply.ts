@@ -63,7 +63,7 @@ export function sendError(response: ServerResponse, { code, message }: LxdError)
 }
 
 /** Gives each object the name under which LXD's clients know it. Users' own text stays as it is. */
-export function formatJson(value: object): string {
+export function stringifyWithLxdNames(value: object): string {
   const json = JSON.stringify(value);
   if (!json.includes('--x')) return json;
   const isText = /^(description$|(cloud-init|environment|raw|user)\.)/;
@@ -73,7 +73,7 @@ export function formatJson(value: object): string {
 }
 
 function send(response: ServerResponse, code: number, envelope: object, headers = {}): void {
-  const body = Buffer.from(`${formatJson(envelope)}\n`);
+  const body = Buffer.from(`${stringifyWithLxdNames(envelope)}\n`);
   response.writeHead(code, { ...headers, 'content-type': 'application/json', 'content-length': body.length });
   response.end(body);
 }

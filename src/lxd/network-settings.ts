@@ -29,7 +29,7 @@ export const networkRules: ConfigRules = {
 export const userKeyRules: ConfigRules = { keys: {}, free: /^user\./ };
 
 /** Returns the spec with LXD's keys set; an empty value restores the default. Member-specific keys apply to `target`. */
-export function withSettings(
+export function withLxdConfigKeys(
   spec: Network['spec'],
   values: ReadonlyMap<string, string | undefined>,
   target: string | undefined,
@@ -48,7 +48,7 @@ export function withSettings(
   return { ...changed, members: parts.length === 0 ? undefined : parts };
 }
 
-/** Returns a key's value in the form that `withSettings` takes, or an empty string if the default applies. */
+/** Returns a key's value in the form that `withLxdConfigKeys` takes, or an empty string if the default applies. */
 export function formatSetting(spec: Network['spec'], key: string, target: string | undefined): string {
   const { path } = readSetting(key, undefined, target);
   if (target === undefined) checkTarget([{ key, path }], target);

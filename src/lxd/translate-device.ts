@@ -104,7 +104,7 @@ export function translateDevice(device: LxdConfigMap, where: string): object {
 }
 
 /** Returns a merge patch that sets LXD's keys on an existing device. On a volume's disk, `source` names a volume. */
-export function translateChange(device: InstanceDevice, given: LxdConfigMap, where: string): object {
+export function buildDevicePatch(device: InstanceDevice, given: LxdConfigMap, where: string): object {
   const { pool: _pool, source, ...rest } = given;
   const isVolume = device.disk?.volume !== undefined && source !== undefined && !/[/:]/.test(source);
   return translateDevice({ ...(isVolume ? { ...rest, volume: source } : given), type: device.type }, where);

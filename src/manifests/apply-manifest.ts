@@ -40,7 +40,7 @@ export async function applyManifest(
   signal: AbortSignal,
 ): Promise<ApplyResult> {
   const { resource, policy, isKnown } = target;
-  const desired = buildDesired(target);
+  const desired = buildDesiredObject(target);
   const name: ObjectName = desired.metadata;
   const live = await clusterApi.get(resource, name, signal);
   const isLeaving = live?.metadata.deletionTimestamp !== undefined;
@@ -82,7 +82,7 @@ function isSown(desired: KubernetesObject, live: KubernetesObject): boolean {
 }
 
 /** Returns the object to send for an object in a file. */
-export function buildDesired({
+export function buildDesiredObject({
   object,
   origin,
   policy,

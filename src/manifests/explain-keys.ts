@@ -6,7 +6,7 @@ import type { ManifestObject } from './parse-manifest.ts';
 type Keyed = Pick<ManifestObject, 'object' | 'unknownKeys'>;
 
 /** Replaces the API's error for an undeclared field with one that has the line and the key that was probably meant. */
-export function explainRefusal(keyed: Keyed, error: unknown): Diagnostic | undefined {
+export function explainUnknownFieldError(keyed: Keyed, error: unknown): Diagnostic | undefined {
   const isAboutKey = isApiError(error) && error.message.includes('field not declared in schema');
   return isAboutKey ? describeKeys(keyed, (path) => !isDropped(path))[0] : undefined;
 }

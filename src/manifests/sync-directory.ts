@@ -6,7 +6,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isApplied, type AppliedObjects } from './applied-objects.ts';
 import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
 import { describeRefusal } from './describe-refusal.ts';
-import { explainRefusal } from './explain-keys.ts';
+import { explainUnknownFieldError } from './explain-keys.ts';
 import {
   inventoryName,
   mergeInventories,
@@ -140,7 +140,9 @@ async function applyOne(
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
-    return explainRefusal(desired, error) ?? { file, line, problem: describeRefusal(object, error) };
+    return (
+      explainUnknownFieldError(desired, error) ?? { file, line, problem: describeRefusal(object, error) }
+    );
   }
 }
 

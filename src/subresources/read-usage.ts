@@ -28,7 +28,7 @@ export interface UsageReader {
   /** Reads from any member. */
   readonly read: ReadUsage;
   readonly readSamples: ReadSamples;
-  /** This host's history, filled by `recordHistory`. */
+  /** This host's history, filled by `recordUsageHistory`. */
   readonly history: UsageHistory;
 }
 
@@ -74,7 +74,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
 }
 
 /** Takes a sample every minute until the signal aborts. A failed measurement leaves a gap. */
-export async function recordHistory(
+export async function recordUsageHistory(
   { readOwn, history }: UsageReader,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,

@@ -216,7 +216,7 @@ source: {component: test}
     assert.equal(await ask('get widgets -o name'), '');
   });
 
-  it('get --raw, api-versions and the version query work', async () => {
+  it('lists the API versions, and serves get --raw', async () => {
     assert.match(await ask('api-versions'), /^example\.com\/v1$/m);
     assert.match(await ask('get --raw /readyz?verbose'), /ok/);
     assert.match(await ask('get --raw /'), /"\/apis\/example.com\/v1"/);

@@ -17,7 +17,7 @@ export const maxApplicationBytes = 128 * 1024;
 export const registrySecret = 'registry-credentials';
 
 /** Throws a readable error if `config` does not follow the OCI image specification. */
-export function parseApplication(config: unknown): Application {
+export function parseOciImageConfig(config: unknown): Application {
   if (!isJsonObject(config)) throw new Error('it is not a mapping');
   const [user, group] = readText(config, 'User')?.split(':') ?? [];
   const variables = (readWords(config, 'Env') ?? []).flatMap((entry) => {

@@ -31,7 +31,7 @@ export function formatRemote(address: string, port: number): string {
 }
 
 /** Returns a database's servers in OVN's connection syntax. */
-export function listRemotes({ spec, status }: Cluster, database: OvnDatabase): readonly string[] {
+export function listDatabaseEndpoints({ spec, status }: Cluster, database: OvnDatabase): readonly string[] {
   if (spec?.ovn !== undefined) return database === 'northbound' ? spec.ovn.northbound : spec.ovn.southbound;
   const { port } = ovnDatabases[database];
   return (status?.ovn?.databases ?? []).map(({ address }) => formatRemote(address, port));

@@ -8,7 +8,7 @@ import { keyOf } from '../resource.ts';
 import { namespaceAclLimits } from './allowance.ts';
 import { dropAllTier, compileTier, listRules, type CompileTierDeps } from './compile-tier.ts';
 import type { NicGroup, CompiledPolicy, Direction, PolicyNic, Tier } from './compiled-policy.ts';
-import { nameFromContentHash, PeerSets, type Peer, type PeerSources } from './peer-sets.ts';
+import { nameFromContentHash, PeerAddressSets, type Peer, type PeerSources } from './peer-sets.ts';
 
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
@@ -51,7 +51,7 @@ export function networkListsAcl({ spec }: Network, key: string): boolean {
 export function compilePolicy(sources: PolicySources, guarded = sources.nics): CompiledPolicy {
   const aclsIn = Map.groupBy(sources.acls.toSorted(byPriority), ({ metadata }) => metadata.namespace);
   const ofNetwork = findNetworkGuards(sources);
-  const peers = new PeerSets(sources);
+  const peers = new PeerAddressSets(sources);
   const groups = new Map<string, NicGroup & { readonly nics: string[] }>();
   for (const { id, namespace, acls, labels } of guarded) {
     const own = findGuards(aclsIn.get(namespace), namespace, acls, labels);
@@ -135,7 +135,7 @@ function selectsLabels({ spec }: NetworkACL, labels: PolicyNic['labels']): boole
   return spec.instanceSelector !== undefined && matchesSelector(spec.instanceSelector, labels);
 }
 
-function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSets) {
+function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerAddressSets) {
   const problems = tiers.flatMap(({ missing }) => missing.map(describeMissing));
   const compile = (direction: Direction): readonly Tier[] =>
     tiers.flatMap(({ acls, defaults, missing }) => {

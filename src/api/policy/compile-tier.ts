@@ -3,12 +3,12 @@ import type { NetworkAclDefaults } from '../generated/network.ts';
 import { defaultNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
 import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
-import type { Peer, PeerSets } from './peer-sets.ts';
+import type { Peer, PeerAddressSets } from './peer-sets.ts';
 
 export interface CompileTierDeps {
   /** The namespace of the protected NICs. */
   readonly namespace: string;
-  readonly peers: PeerSets;
+  readonly peers: PeerAddressSets;
   readonly problems: string[];
   /** Takes precedence over the defaults of the ACLs. */
   readonly usual?: NetworkAclDefaults['egress' | 'ingress'];

@@ -1,4 +1,4 @@
-import { deriveIpv6, linkLocalAddress } from '../../base/net/eui64.ts';
+import { deriveSlaacAddress, linkLocalAddress } from '../../base/net/eui64.ts';
 import type { NetworkPort } from '../generated/network-port.ts';
 import type { Network } from '../generated/network.ts';
 import { defaultNamespace } from '../names.ts';
@@ -13,7 +13,7 @@ export function nicOfPort(port: NetworkPort, { status }: Pick<Network, 'status'>
   const addresses = addressesOfPort(port);
   // A NIC also autoconfigures IPv6 addresses, in addition to a reserved one.
   const made =
-    hwaddr === undefined ? [] : [linkLocalAddress(hwaddr), deriveIpv6(status?.ipv6Address, hwaddr)];
+    hwaddr === undefined ? [] : [linkLocalAddress(hwaddr), deriveSlaacAddress(status?.ipv6Address, hwaddr)];
   const otherAddresses = [
     ...made.filter((one) => one !== undefined).filter((one) => !addresses.includes(one)),
     ...routes,

@@ -22,7 +22,7 @@ export interface PeerSources {
 }
 
 /** Resolves each peer's addresses once, however many rules name it. */
-export class PeerSets {
+export class PeerAddressSets {
   readonly sets = new Map<string, readonly string[]>();
   readonly allowance = new AclSizeBudget();
   readonly #sources: PeerSources;

@@ -24,7 +24,7 @@ export function createIdentityCache(store: StoreReader): IdentityCache {
 }
 
 /** Returns the groups of each Identity and each ClusterLink, by user name. */
-export function listLogins(store: StoreReader): ReadonlyMap<string, readonly string[]> {
+export function listGroupsByUser(store: StoreReader): ReadonlyMap<string, readonly string[]> {
   const { list } = viewStore(store);
   return new Map([
     ...list(identities).map((one) => [one.metadata.name, groupsOf(one)] as const),

@@ -2,7 +2,7 @@ import { ignoreReasons } from '../../api/api-error.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { typesOfKind } from '../managed-fields/field-types.ts';
-import { trackWrite } from '../managed-fields/track-write.ts';
+import { updateManagedFields } from '../managed-fields/track-write.ts';
 import { commitWrite, replaceStored } from '../registry/commit-write.ts';
 import { memoize } from '../../base/memoize.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -34,7 +34,7 @@ export async function updateStoredObject(
 ): Promise<void> {
   const self = { name: manager, operation: 'Update', apiVersion: kind.apiVersion, subresource: '' } as const;
   // Updates managedFields, so that removed fields lose their owners.
-  const object = trackWrite(
+  const object = updateManagedFields(
     { kind: 'update', self, sent: undefined, isPatch: false },
     {
       stored: kind.codec.decode(entry),

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Status } from '../../api/api-error.ts';
 import { encodeJson } from '../schema/encode-json.ts';
-import { endEarlyResponse, isStillSending, writeAll } from './early-answer.ts';
+import { endEarlyResponse, isStillSending, writeAndFlush } from './early-response.ts';
 import { indentJson, wantsIndented } from './indent-json.ts';
 import { type AnyResponse, type Exchange, headerOf, sendHead, writeChunk } from './exchange.ts';
 
@@ -62,7 +62,7 @@ export async function sendResponse(exchange: Exchange, answer: HttpResponse): Pr
     'content-length': String(body.length),
   });
   if (isEarly) {
-    await untilTaken(exchange, writeAll(response, body));
+    await untilTaken(exchange, writeAndFlush(response, body));
     endEarlyResponse(exchange);
     return;
   }

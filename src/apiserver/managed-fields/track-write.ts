@@ -43,7 +43,7 @@ export interface TrackedWrite {
 }
 
 /** Returns the object with updated managedFields, or the same object if they are unchanged. */
-export function trackWrite(tracking: FieldTrackingMode, write: TrackedWrite): JsonObject {
+export function updateManagedFields(tracking: FieldTrackingMode, write: TrackedWrite): JsonObject {
   const stored = write.stored === undefined ? undefined : managedFieldsOf(write.stored);
   const managers =
     tracking.kind === 'apply' ? markApplied(tracking, write) : ownersAfterUpdate(tracking, write, stored);

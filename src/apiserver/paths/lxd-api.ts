@@ -25,14 +25,14 @@ export interface LxdHandler {
   /** Called after the member's certificate or the CA has changed. */
   refreshCertificates(): void;
   /** Writes the response. `user` is undefined for an untrusted client. */
-  serve(exchange: Exchange, user: User | undefined, checks: CredentialChecks): Promise<void>;
+  serve(exchange: Exchange, user: User | undefined, checks: WebSocketCredentialChecks): Promise<void>;
 }
 
 /** Resolves with whether a credential is still valid, with the same groups. */
 type CredentialCheck = () => Promise<boolean>;
 
 /** Ties a websocket that was opened with only an operation's secret to the credential that started the operation. */
-export interface CredentialChecks {
+export interface WebSocketCredentialChecks {
   /** Returns a check of this request's credential that still works after its connection has closed. */
   readonly keepCredential: () => CredentialCheck;
   /** Closes this request once `check`, the credential check of another request, fails. */
@@ -133,7 +133,7 @@ async function serve(
     isDeepStrictEqual(await authenticate(exchange, deps, connection).catch(() => null), user);
   let check = checkOn();
   const isStillAllowed = (): Promise<boolean> => check();
-  const checks: CredentialChecks = {
+  const checks: WebSocketCredentialChecks = {
     keepCredential: () => checkOn(copyHandshake(connectionOf(request))),
     dependOnCredential(other) {
       check = other;

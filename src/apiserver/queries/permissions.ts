@@ -1,7 +1,7 @@
 import { permissions, type Permission } from '../../api/access/permissions.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { listLogins } from '../authn/identities.ts';
+import { listGroupsByUser } from '../authn/identities.ts';
 import { authenticatedGroup, parseAccount, userOfAccount, type User } from '../authn/user.ts';
 import {
   requirePermission,
@@ -48,7 +48,7 @@ function findWhoCan(
     resource: permissions.plural,
     ...(namespace === undefined ? {} : { namespace }),
   });
-  const memberships = [...listLogins(store)].flatMap(([login, groups]) =>
+  const memberships = [...listGroupsByUser(store)].flatMap(([login, groups]) =>
     groups.map((group) => ({ login, group })),
   );
   const byGroup = Map.groupBy(memberships, ({ group }) => group);
@@ -97,7 +97,7 @@ function findWhatCan(
 function findUser(store: Store, name: string): User {
   const account = parseAccount(name);
   return account === undefined
-    ? { name, groups: [...(listLogins(store).get(name) ?? []), authenticatedGroup] }
+    ? { name, groups: [...(listGroupsByUser(store).get(name) ?? []), authenticatedGroup] }
     : userOfAccount(account.namespace, account.name);
 }
 

@@ -43,7 +43,7 @@ const countPattern = /^count\/([a-z0-9-]+)(?:\.([a-z0-9.-]+))?$/u;
 export const quotaResourceNames: readonly string[] = ['count/PLURAL.GROUP', ...byName.keys()];
 
 /** Returns undefined for an unsupported resource name. */
-export function findMeasure(name: string): QuotaMeasure | undefined {
+export function findQuotaMeasure(name: string): QuotaMeasure | undefined {
   const [, plural, group = ''] = countPattern.exec(name) ?? [];
   return plural === undefined ? byName.get(name) : { kind: 'count', prefix: storagePrefix(group, plural) };
 }

@@ -5,7 +5,7 @@ import { followEntries } from '../registry/follow-prefix.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 import { nanosPerUnit, parseQuantity } from '../../api/formats/parse-quantity.ts';
-import { findMeasure, type QuotaMeasure } from './quota-resource.ts';
+import { findQuotaMeasure, type QuotaMeasure } from './quota-resource.ts';
 import { imagePrefix, quotaPrefix, volumePrefix } from './prefixes.ts';
 import { createUsageIndex, type UsageIndex } from './usage-index.ts';
 
@@ -76,7 +76,7 @@ export function readLimits({ spec }: JsonObject): readonly QuotaLimit[] {
   const hard = isJsonObject(spec) ? spec['hard'] : undefined;
   if (!isJsonObject(hard)) return [];
   return Object.entries(hard).flatMap(([name, value]) => {
-    const measure = findMeasure(name);
+    const measure = findQuotaMeasure(name);
     const text = String(value);
     const nanos = parseQuantity(text);
     // Validation rejects both cases. An entry that another release accepted is ignored.

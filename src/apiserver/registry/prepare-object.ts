@@ -143,7 +143,7 @@ export function validateObject(
 }
 
 /** Validates the few fields that are read before schema validation. */
-export function checkEnvelope(kind: ResourceKind, object: JsonObject): JsonObject {
+export function validateBeforeSchema(kind: ResourceKind, object: JsonObject): JsonObject {
   const { served, apiVersion } = kind;
   const complete = served.builtIn ? { apiVersion, kind: served.kind, ...object } : object;
   if (complete['kind'] === undefined || complete['kind'] === '') {

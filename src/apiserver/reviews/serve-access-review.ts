@@ -6,7 +6,7 @@ import type { User } from '../authn/user.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Attributes, PolicyRule } from '../authz/policy-rule.ts';
 import { readObject } from '../decode/decode-body.ts';
-import { checkEnvelope } from '../registry/prepare-object.ts';
+import { validateBeforeSchema } from '../registry/prepare-object.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
@@ -33,7 +33,7 @@ export async function serveAccessReview(
   // Reviews need no permission, so their bodies count against the small memory budget of unauthenticated clients.
   exchange.body.countAs('strangers');
   const { value } = await readObject(exchange, kind.served.kind);
-  const review = kind.schema.prune(checkEnvelope(kind, value)).object;
+  const review = kind.schema.prune(validateBeforeSchema(kind, value)).object;
   const spec = asObject(review['spec']);
   const status = await answer(deps, context, spec);
   return { kind: 'plain', code: 201, body: { ...review, status, ...hideToken(kind, spec) } };

@@ -10,7 +10,7 @@ import type { OpenApiSchema } from './open-api-schema.ts';
  * Fills in defaults at every level that exists, without creating missing parents. A null in a non-nullable field counts as
  * absent: it is replaced by the default, or dropped. In a list it is kept, for validation to report.
  */
-export function defaultObject(object: JsonObject, schema: OpenApiSchema): JsonObject {
+export function applyObjectDefaults(object: JsonObject, schema: OpenApiSchema): JsonObject {
   return defaultKeys(object, schema, true);
 }
 

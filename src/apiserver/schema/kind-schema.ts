@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../api/api-error.ts';
 import { type RuleChecker, createRuleChecker } from '../cel/rules/create-rule-checker.ts';
-import { defaultObject } from './apply-defaults.ts';
+import { applyObjectDefaults } from './apply-defaults.ts';
 import { roundBigIntegers } from './exact-integers.ts';
 import { type JsonObject, asObject, valueAt } from '../../base/json-object.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from './object-meta.ts';
@@ -49,7 +49,7 @@ export function compileKindSchema(kind: ServedKind): KindSchema {
       const pruned = pruneObject(object, schema, unknownFields);
       return { object: pruned, unknownFields: unknownFields.toSorted() };
     },
-    applyDefaults: (object) => defaultObject(object, schema),
+    applyDefaults: (object) => applyObjectDefaults(object, schema),
     validate: (object, stored) => validate(kind, checks, object, stored),
     selectableValue,
   };

@@ -27,7 +27,10 @@ import { parseWriteOptions } from '../verbs/write/write-options.ts';
  * Changes the name and address by which the other members know a member, as requested on its Member. A rename also replaces
  * the Member in the same write. Both names then stay reserved until a patch removes `formerName`.
  */
-export async function patchPeer(deps: WriteDeps, context: ResourceContext): Promise<ObjectResult> {
+export async function patchPeerNameAndAddress(
+  deps: WriteDeps,
+  context: ResourceContext,
+): Promise<ObjectResult> {
   const { exchange, kind, term } = context;
   const { store, clock } = deps;
   const { isDryRun } = parseWriteOptions(exchange.url.searchParams, 'PatchOptions');

@@ -4,7 +4,7 @@ import { decodePatchBody, readObject } from '../decode/decode-body.ts';
 import { headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
 import { managedFieldsOf } from '../managed-fields/managed-fields-of.ts';
-import { checkConfiguration } from '../managed-fields/typed/check-configuration.ts';
+import { findApplyProblems } from '../managed-fields/typed/check-configuration.ts';
 import { typeOfObject } from '../managed-fields/typed/field-type.ts';
 import { withFreshState } from '../registry/fresh-state.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
@@ -119,7 +119,7 @@ function readApplied(
   if (managedFieldsOf(scale) !== undefined) {
     throw apiError('BadRequest', 'metadata.managedFields must be nil');
   }
-  const problems = checkConfiguration(scale, typeOfObject(scaleSchema));
+  const problems = findApplyProblems(scale, typeOfObject(scaleSchema));
   if (problems.length > 0) {
     throw apiError('BadRequest', `failed to create typed patch object (Scale): ${problems.join('; ')}`);
   }

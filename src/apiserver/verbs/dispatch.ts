@@ -13,7 +13,7 @@ import { type ReviewDeps, serveAccessReview, isReview } from '../reviews/serve-a
 import type { View } from '../schema/served-kind.ts';
 import { type CertificateDeps, issueCertificate } from '../subresources/certificate.ts';
 import { evictInstance } from '../subresources/eviction.ts';
-import { patchPeer } from '../subresources/peer.ts';
+import { patchPeerNameAndAddress } from '../subresources/peer.ts';
 import { serveScale } from '../subresources/scale.ts';
 import { subresourcesOf } from '../subresources/stored-subresources.ts';
 import { sessionHeader, type StreamedSubresource } from '../subresources/streamed-subresource.ts';
@@ -58,7 +58,7 @@ const formHandlers: ReadonlyMap<string, VerbHandler> = new Map<string, VerbHandl
   ['scale', serveScale],
   ['token', issueToken],
   ['certificate', issueCertificate],
-  ['peer', patchPeer],
+  ['peer', patchPeerNameAndAddress],
 ]);
 
 /**

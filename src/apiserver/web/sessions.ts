@@ -14,7 +14,7 @@ import {
   type CredentialDeps,
   type VerifiedCredential,
 } from './credentials.ts';
-import type { StringCipher } from './seals.ts';
+import type { StringCipher } from './string-cipher.ts';
 import { findSession, putSession, type SessionStoreDeps, type StoredSession } from './session-store.ts';
 
 export interface SessionDeps extends CredentialDeps, SessionStoreDeps {

@@ -12,7 +12,7 @@ import type { HttpResponse } from '../http/response.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { setCookie, signOnCookie } from './cookies.ts';
 import { originOf } from './cross-site.ts';
-import type { StringCipher } from './seals.ts';
+import type { StringCipher } from './string-cipher.ts';
 import { redirectTo } from './serve-page.ts';
 import { beginSession, requireQuorum, type SessionRouteDeps } from './session-routes.ts';
 

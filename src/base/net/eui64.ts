@@ -2,7 +2,7 @@ import ipaddr from 'ipaddr.js';
 import { canonicalIp } from './canonical-ip.ts';
 
 /** Returns the SLAAC address that an interface derives from the subnet and its MAC address. Undefined unless it is a /64. */
-export function deriveIpv6(subnet: string | undefined, hwaddr: string): string | undefined {
+export function deriveSlaacAddress(subnet: string | undefined, hwaddr: string): string | undefined {
   if (subnet?.endsWith('/64') !== true) return undefined;
   const [address] = ipaddr.IPv6.parseCIDR(subnet);
   return canonicalIp(new ipaddr.IPv6([...address.parts.slice(0, 4), ...interfaceId(hwaddr)]).toString());

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { importDiskByExport, importSnapshotsByExport } from './import-by-export.ts';
-import { listDisks, describeDisk, describeGroup, type AdoptionGroup } from './choose-groups.ts';
+import { listDisks, formatSourceDiskName, describeGroup, type AdoptionGroup } from './choose-groups.ts';
 import { copySourceDisk, copySourceSnapshots } from './copy-source-disk.ts';
 import { revertAdoption } from './revert-adoption.ts';
 import { readSavedSourceConfig } from './kept-config.ts';
@@ -17,7 +17,7 @@ import {
   type PlacementFlags,
   removeDiskSizeLimit,
 } from './new-side.ts';
-import { isStopped, stopAndDisableSource, readSourceObject, reenableSource } from './old-side.ts';
+import { isStopped, stopAndDisableSource, readSourceObject, reenableSource } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Disk, PlannedInstance } from './plan.ts';
 import { snapshotAdoptedDisk, listMissingSnapshots } from './snapshots.ts';
@@ -43,7 +43,7 @@ export async function adoptGroup(
   );
   if (late !== undefined)
     throw new Error(
-      `${describeDisk(late)} uses the original of a volume that was already adopted; detach the volume in the source`,
+      `${formatSourceDiskName(late)} uses the original of a volume that was already adopted; detach the volume in the source`,
     );
   for (const disk of listDisks(rest)) await copyAhead(adoption, disk, flags);
   if (flags.prepare === true) {
@@ -96,13 +96,13 @@ async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeOverFlags): 
   await waitUntilPrepared(adoption, disk, made).catch((error: unknown) => {
     if (!describeError(error).includes('project quotas')) throw error;
     throw new Error(
-      `${describeDisk(disk)} has a size, and its target pool has no quotas; pass --no-size, or choose another pool with --map`,
+      `${formatSourceDiskName(disk)} has a size, and its target pool has no quotas; pass --no-size, or choose another pool with --map`,
     );
   });
   if (stageOf(found) === 'undone') {
     const name = `undone-${Math.round(systemClock.now() / 1_000)}`;
     await snapshotAdoptedDisk(adoption, disk, { name, description: 'State after "muster adopt undo".' });
-    console.error(`${describeDisk(disk)}: its previous content is in the snapshot ${name}`);
+    console.error(`${formatSourceDiskName(disk)}: its previous content is in the snapshot ${name}`);
     await setStage(adoption, disk, 'copying');
   }
   if (flags.snapshots !== false) await bringSnapshots(adoption, disk);

@@ -4,7 +4,7 @@ import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { adoptImage } from './adopt-images.ts';
 import { chooseGroups, listDisks, describeGroup, type AdoptionGroup } from './choose-groups.ts';
 import { findAddress } from './find-daemon.ts';
-import { findObstacle } from './find-obstacle.ts';
+import { findAdoptionBlocker } from './find-obstacle.ts';
 import { formatPlan, listUnadoptedSettings } from './format-plan.ts';
 import { revertAdoption } from './revert-adoption.ts';
 import { returnBridge, handOverBridge } from './hand-over-bridge.ts';
@@ -13,7 +13,7 @@ import { LxdApi } from './lxd-api.ts';
 import { isTakenOverStage, stageOf, type AdoptionStage } from './marks.ts';
 import { createNameMapper, parseMapFlags } from './names.ts';
 import { findAdoptedObject, requireNameFree, setStage, requireNoAdoptedCopy } from './new-side.ts';
-import { storeServerId } from './old-side.ts';
+import { storeServerId } from './source-side.ts';
 import { withAdoption, type AdoptFlags, type Adoption } from './open-adoption.ts';
 import { planAdoption, withDependencies } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
@@ -233,7 +233,7 @@ async function wasDeleted(adoption: Adoption, { instances }: AdoptionGroup): Pro
 }
 
 async function requireTakeable(adoption: Adoption, group: AdoptionGroup): Promise<void> {
-  const obstacle = findObstacle(adoption, group);
+  const obstacle = findAdoptionBlocker(adoption, group);
   if (obstacle !== undefined) throw new UsageError(sanitizeLine(obstacle));
   for (const disk of listDisks(group)) await requireNameFree(adoption, disk);
 }

@@ -9,14 +9,14 @@ export interface AdoptionGroup {
 }
 
 /** Returns the name in the source: `web`, or `shop/web` in a project. */
-export function describeDisk({ project, original }: Disk): string {
+export function formatSourceDiskName({ project, original }: Disk): string {
   return project === defaultProject ? original.name : `${project}/${original.name}`;
 }
 
 export function describeGroup({ instances, volumes }: AdoptionGroup): string {
   return instances.length > 0
-    ? instances.map(describeDisk).join(', ')
-    : `volume ${volumes.map(describeDisk).join(', ')}`;
+    ? instances.map(formatSourceDiskName).join(', ')
+    : `volume ${volumes.map(formatSourceDiskName).join(', ')}`;
 }
 
 export function listDisks({ instances, volumes }: AdoptionGroup): readonly Disk[] {
@@ -38,15 +38,19 @@ export function chooseGroups(
       (instances.length > 0 ? instances : volumes).every(isHere),
     );
   const named = new Set(names.map((name) => name.replace(new RegExp(`^${defaultProject}/`), '')));
-  const known = plan.instances.map(describeDisk);
+  const known = plan.instances.map(formatSourceDiskName);
   const unknown = [...named].find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new UsageError(`the source has no instance "${unknown}"; it has: ${known.join(', ') || 'none'}`);
-  const chosen = groups.filter(({ instances }) => instances.some((one) => named.has(describeDisk(one))));
-  const partial = chosen.find(({ instances }) => !instances.every((one) => named.has(describeDisk(one))));
+  const chosen = groups.filter(({ instances }) =>
+    instances.some((one) => named.has(formatSourceDiskName(one))),
+  );
+  const partial = chosen.find(
+    ({ instances }) => !instances.every((one) => named.has(formatSourceDiskName(one))),
+  );
   if (partial !== undefined)
     throw new UsageError(
-      `${describeGroup(partial)} share volume ${partial.volumes.map(describeDisk).join(', ')}, and must be adopted together; name them all`,
+      `${describeGroup(partial)} share volume ${partial.volumes.map(formatSourceDiskName).join(', ')}, and must be adopted together; name them all`,
     );
   return chosen.map((group) => requireHere(group, isHere));
 }
@@ -55,7 +59,7 @@ function requireHere(group: AdoptionGroup, isHere: (disk: Disk) => boolean): Ado
   const elsewhere = listDisks(group).find((disk) => !isHere(disk));
   if (elsewhere === undefined) return group;
   throw new UsageError(
-    `${describeDisk(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this command there, or move it here first`,
+    `${formatSourceDiskName(elsewhere)} is on ${elsewhere.original.location ?? ''}; run this command there, or move it here first`,
   );
 }
 

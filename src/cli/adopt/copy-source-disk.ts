@@ -7,7 +7,7 @@ import type { LxdObjectBase } from '../../lxd/lxd-objects.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { chooseCopyMethod, findSourceDiskPath, readIdmapBase } from './find-source-disk-path.ts';
 import { resourceOf } from './new-side.ts';
-import { pathOf, readSourceObject } from './old-side.ts';
+import { pathOf, readSourceObject } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Disk } from './plan.ts';
 import { snapshotAdoptedDisk, type MissingSnapshot } from './snapshots.ts';

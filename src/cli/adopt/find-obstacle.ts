@@ -1,5 +1,5 @@
 import { isApplication } from '../../lxd/translate-instance.ts';
-import { describeDisk, type AdoptionGroup } from './choose-groups.ts';
+import { formatSourceDiskName, type AdoptionGroup } from './choose-groups.ts';
 import { chooseCopyMethod } from './find-source-disk-path.ts';
 import type { Adoption } from './open-adoption.ts';
 import { listHostWideSysctls } from './plan-host-access.ts';
@@ -9,7 +9,7 @@ import { defaultProject } from './read-inventory.ts';
 type Sides = Pick<Adoption, 'here' | 'inventory'>;
 
 /** Returns why a group cannot be adopted, even if losses are accepted. */
-export function findObstacle(sides: Sides, group: AdoptionGroup): string | undefined {
+export function findAdoptionBlocker(sides: Sides, group: AdoptionGroup): string | undefined {
   const found = [
     ...group.instances.map(evaluateInstance),
     ...group.volumes.map((one) => evaluateVolume(sides, one, group)),
@@ -19,12 +19,12 @@ export function findObstacle(sides: Sides, group: AdoptionGroup): string | undef
 
 function evaluateInstance(instance: PlannedInstance): string | undefined {
   if (instance.original.ephemeral === true)
-    return `${describeDisk(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
+    return `${formatSourceDiskName(instance)} is ephemeral, and a stop would delete it; change that with "lxc config edit"`;
   const [sysctl] = listHostWideSysctls(instance);
   if (sysctl !== undefined)
-    return `${describeDisk(instance)} is unprivileged and has linux.sysctl.${sysctl}, which Muster would set for the whole host; unset it in the source first`;
+    return `${formatSourceDiskName(instance)} is unprivileged and has linux.sysctl.${sysctl}, which Muster would set for the whole host; unset it in the source first`;
   return isApplication(instance.original)
-    ? `${describeDisk(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
+    ? `${formatSourceDiskName(instance)} runs an OCI image; detach its volumes, adopt them with --all, and run the image again with "muster launch"`
     : undefined;
 }
 
@@ -37,9 +37,9 @@ function evaluateVolume(
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)
-    return `volume ${describeDisk(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
+    return `volume ${formatSourceDiskName(volume)} is used by ${stranger} in a way that Muster does not support; detach it in the source first`;
   return volume.original.content_type === 'iso' && chooseCopyMethod(sides, volume) === 'export'
-    ? `volume ${describeDisk(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
+    ? `volume ${formatSourceDiskName(volume)} is an ISO image, which cannot be exported; detach it, and import its file with "muster volume import"`
     : undefined;
 }
 

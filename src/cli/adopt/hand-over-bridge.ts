@@ -6,11 +6,11 @@ import { describeError } from '../../base/describe-error.ts';
 import type { LxdNetwork, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
-import { describeDisk } from './choose-groups.ts';
+import { formatSourceDiskName } from './choose-groups.ts';
 import { configBeforeAdoption, buildReversibleConfigChange, readSavedSourceConfig } from './kept-config.ts';
 import { sourceLabel } from './marks.ts';
 import { waitUntilRunning } from './new-side.ts';
-import { isStopped } from './old-side.ts';
+import { isStopped } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { withDependencies } from './plan-adoption.ts';
 import type { PlannedBridge } from './plan.ts';
@@ -102,7 +102,7 @@ function requireDeserted({ plan }: Adoption, { name }: PlannedBridge): void {
   );
   if (running.length > 0)
     throw new UsageError(
-      `${running.map(describeDisk).join(', ')} would lose the network: adopt or stop them`,
+      `${running.map(formatSourceDiskName).join(', ')} would lose the network: adopt or stop them`,
     );
 }
 

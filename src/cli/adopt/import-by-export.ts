@@ -12,10 +12,10 @@ import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
 import { toExportClient } from '../shared/export-routes.ts';
 import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
-import { describeDisk } from './choose-groups.ts';
+import { formatSourceDiskName } from './choose-groups.ts';
 import { download } from './download.ts';
 import { findAdoptedObject, resourceOf } from './new-side.ts';
-import { pathOf } from './old-side.ts';
+import { pathOf } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
@@ -63,9 +63,10 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly AdaptedSna
     { file: `/proc/self/fd/${exported.fd}`, signal },
     isInstance(disk) ? 'instance' : 'volume',
   );
-  if (backup === undefined) throw new Error(`the export of ${describeDisk(disk)} is not a valid archive`);
+  if (backup === undefined)
+    throw new Error(`the export of ${formatSourceDiskName(disk)} is not a valid archive`);
   await using spool = await openSpool();
-  const findDisk = await readBackup(connection, backup, `the export of ${describeDisk(disk)}`, spool);
+  const findDisk = await readBackup(connection, backup, `the export of ${formatSourceDiskName(disk)}`, spool);
   const member = (await findAdoptedObject(adoption, disk))?.status?.member;
   const client = toExportClient(connection);
   for (const { was, name, expiresAt, description } of wanted) {
@@ -102,7 +103,7 @@ async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
     compression_algorithm: isSparse || !isAlone ? 'gzip' : 'none',
     [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
   };
-  console.error(`${describeDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);
+  console.error(`${formatSourceDiskName(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);
   await api.change('POST', pathOf(disk, '/backups'), order, signal);
   try {
     return await download(await api.open(pathOf(disk, `/backups/${name}/export`), signal));

@@ -16,7 +16,7 @@ import {
   stageAnnotation,
   type AdoptionStage,
 } from './marks.ts';
-import { readCloudInitId } from './old-side.ts';
+import { readCloudInitId } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTakenError } from './create-missing-shared-objects.ts';

@@ -2,7 +2,7 @@ import { adoptionHold } from '../../api/instance/adoption.ts';
 import { listDisks, type AdoptionGroup } from './choose-groups.ts';
 import { isTakenOverStage, stageOf } from './marks.ts';
 import { findAdoptedObject, setStage, waitUntilRunning } from './new-side.ts';
-import { reenableSource } from './old-side.ts';
+import { reenableSource } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance } from './plan.ts';
 

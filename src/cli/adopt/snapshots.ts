@@ -7,7 +7,7 @@ import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { adaptImportedSnapshots, type AdaptedSnapshot } from '../import/adapt-imported-snapshots.ts';
 import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
-import { pathOf } from './old-side.ts';
+import { pathOf } from './source-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { waitWithTimeout } from '../shared/wait-with-timeout.ts';

@@ -17,7 +17,7 @@ import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { openForReading, withDisk, type DiskFlags } from './with-disk.ts';
+import { openForReading, withBackupDiskFiles, type DiskFlags } from './with-disk.ts';
 
 interface PullFlags extends DiskFlags {
   readonly recursive?: boolean;
@@ -54,7 +54,7 @@ export async function listFiles(
   flags: DiskFlags & OutputFlags,
 ): Promise<void> {
   const remote = parseRemotePath(source.includes('/') ? source : `${source}/`);
-  const listed = await withDisk(
+  const listed = await withBackupDiskFiles(
     { place, name: remote.instance, flags },
     (disk) => listDirectory(disk, pathToEntryName(remote.path)),
     new AbortController().signal,
@@ -99,7 +99,7 @@ export async function pullFile(
       target === '-'
         ? pipeline(readWithHolesFilled(entry), process.stdout, { end: false })
         : savePulledFile(Readable.from(readWithHolesFilled(entry)), local, entry.mode);
-    return withDisk(from, (disk) => readFile(disk, name, write), new AbortController().signal);
+    return withBackupDiskFiles(from, (disk) => readFile(disk, name, write), new AbortController().signal);
   }
   return pullThroughDraft(from, name, local);
 }
@@ -140,7 +140,7 @@ async function pullThroughDraft(
       ? extractTree(disk, name, draft, skip)
       : readFile(disk, name, (entry) => writeFile(draft, entry));
   try {
-    await withDisk(from, write, interrupt.signal);
+    await withBackupDiskFiles(from, write, interrupt.signal);
     if ((await lstat(draft).catch(() => undefined)) === undefined)
       throw new Error(`${local} was not written`);
     await rename(draft, local);

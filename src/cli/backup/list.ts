@@ -10,7 +10,7 @@ import { openBackupStore, readBucketAccess } from '../../backup/open-backup-stor
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { listPoints } from './restore-points.ts';
+import { listRestorePoints } from './restore-points.ts';
 
 const listingMs = 10 * 60_000;
 
@@ -27,7 +27,7 @@ export async function listSchedulesOrBackups(
       } catch (error) {
         if (!isApiError(error, 'Forbidden')) throw error;
         // A tenant may not list schedules, so show the backups of the tenant's namespace instead.
-        await listPoints(connection, { output }).catch(() => Promise.reject(error));
+        await listRestorePoints(connection, { output }).catch(() => Promise.reject(error));
       }
     });
     return;

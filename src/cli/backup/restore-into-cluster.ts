@@ -39,7 +39,10 @@ export interface RestoreIntoFlags extends BackupChoice {
 }
 
 /** Returns the object that the flags select, or undefined to restore everything that has lost its data. */
-export function selectSubject(flags: RestoreIntoFlags, namespace: string): BackupRestoreOf | undefined {
+export function selectObjectToRestore(
+  flags: RestoreIntoFlags,
+  namespace: string,
+): BackupRestoreOf | undefined {
   const { instance, volume, wholeNamespace } = flags;
   const selected: readonly BackupRestoreOf[] = [
     ...(instance === undefined ? [] : [{ kind: 'Instance', namespace, name: instance } as const]),

@@ -40,7 +40,7 @@ const placeFlags = [
 ];
 
 /** Lists the backups of a namespace, or those that have one instance or volume. */
-export async function listPoints(
+export async function listRestorePoints(
   connection: ClusterConnection,
   flags: ItemFlags & OutputFlags,
 ): Promise<void> {

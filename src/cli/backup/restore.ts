@@ -7,7 +7,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
-import { restoreIntoCluster, selectSubject, type RestoreIntoFlags } from './restore-into-cluster.ts';
+import { restoreIntoCluster, selectObjectToRestore, type RestoreIntoFlags } from './restore-into-cluster.ts';
 import { restoreFromPoint } from './restore-points.ts';
 
 interface RestoreFlags extends RestoreIntoFlags {
@@ -24,7 +24,7 @@ export async function restoreBackup(
   flags: RestoreFlags,
 ): Promise<void> {
   if (place === undefined) return restoreFromPoint(connection, flags);
-  const of = selectSubject(flags, connection.namespace);
+  const of = selectObjectToRestore(flags, connection.namespace);
   if (of !== undefined && flags.replace.length + flags.newPool.length > 0)
     throw new UsageError(
       '--replace and --new-pool are for lost disks; choose a member with --target, and a pool with --storage',

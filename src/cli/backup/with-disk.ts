@@ -31,7 +31,7 @@ export function openForReading(
 }
 
 /** Runs work on the files of an instance or volume in a backup, and shows how far it has read. */
-export async function withDisk<T>(
+export async function withBackupDiskFiles<T>(
   { place, name, flags }: { readonly place: string; readonly name: string; readonly flags: DiskFlags },
   work: (disk: Disk) => Promise<T>,
   signal: AbortSignal,

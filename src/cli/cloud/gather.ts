@@ -5,7 +5,7 @@ import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
-import { openSession } from '../shared/discovery/open-session.ts';
+import { openJoinSession } from '../shared/discovery/open-session.ts';
 import { withPort } from '../init/addresses.ts';
 import { applyInitPlan } from '../init/apply-init-plan.ts';
 import { findDaemon } from '../init/daemon.ts';
@@ -67,7 +67,7 @@ export async function enrollCloudMembers(
     throw new UsageError(
       `preseed: session_passphrase is missing, and ${names?.join(', ') ?? ''} cannot join without it`,
     );
-  await openSession({
+  await openJoinSession({
     kubeconfig,
     name: self.name,
     host: interfaceAddressOf(self.address),

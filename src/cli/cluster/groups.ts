@@ -9,7 +9,7 @@ import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { splitList } from '../../lxd/arguments/split-list.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';
 
@@ -54,7 +54,7 @@ export async function createGroup(
     spec: given,
     metadata,
     write,
-  } = await readInput(connection, clusterGroups, { input, form: groupForm, stored: {} });
+  } = await readInputDocument(connection, clusterGroups, { input, form: groupForm, stored: {} });
   const spec = { ...given, ...(description !== undefined && { description }) };
   await write(() =>
     createObject(connection, clusterGroups, name, { metadata, spec }, `group "${name}" already exists`),

@@ -3,7 +3,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { findPasswordProblem, trustPasswordSecretRef } from '../../membership/client/trust-password.ts';
-import { printValue } from '../shared/escape-console.ts';
+import { printValue } from '../shared/sanitize-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { translateProxyKeys } from '../../lxd/proxy-keys.ts';

@@ -17,7 +17,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 
 /** Prints only the token to standard output, so that a script can capture it. */
-export async function addMember(
+export async function printNewJoinToken(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: string,
   flags: GlobalFlags & { readonly quiet?: boolean; readonly witness?: boolean },

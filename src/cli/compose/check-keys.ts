@@ -126,14 +126,14 @@ export function refuseVersion1(document: YamlNode): void {
 }
 
 /** Throws for the first key that the Compose specification does not have, also below a key that Muster does not support. */
-export function checkKeys(node: YamlNode, shape = project, path = ''): void {
+export function rejectUnknownKeys(node: YamlNode, shape = project, path = ''): void {
   if (node.kind === 'sequence')
-    for (const [index, item] of node.items.entries()) checkKeys(item, shape, `${path}[${index}]`);
+    for (const [index, item] of node.items.entries()) rejectUnknownKeys(item, shape, `${path}[${index}]`);
   if (node.kind !== 'mapping') return;
   for (const [name, { key, value }] of node.entries) {
     checkKey(key, shape, path);
     const below = 'each' in shape ? shape.each : shape.keys.get(name);
-    if (below !== undefined) checkKeys(value, below, path === '' ? name : `${path}.${name}`);
+    if (below !== undefined) rejectUnknownKeys(value, below, path === '' ? name : `${path}.${name}`);
   }
 }
 

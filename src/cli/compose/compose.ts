@@ -23,7 +23,7 @@ interface ComposeFlags {
 }
 
 /** Contacts no cluster, and changes nothing. */
-export async function printCompose(
+export async function printComposeAsManifests(
   file: string,
   { storage, namespace, target }: ComposeFlags,
 ): Promise<void> {

@@ -6,7 +6,7 @@ import type { ScalarNode } from '../../documents/node.ts';
 import { readAsKubectl, parseUnquotedScalar } from '../../documents/scalars.ts';
 import { variableCostChars } from './limits.ts';
 import { parseEnvFile, type EnvFile } from './parse-env-file.ts';
-import { listItems, listPairs, quote, readText } from './setting.ts';
+import { listItems, readKeyValuePairs, quote, readText } from './setting.ts';
 import type { Scope } from './substitute.ts';
 
 const maxMultilineChars = 65_536;
@@ -83,7 +83,7 @@ function toConfig(name: string, value: string, note: (text: string) => void): Re
 function readOwnVariables(service: MapFieldReader, scope: Scope): ReadonlyMap<string, string | undefined> {
   const node = service.node('environment');
   const path = service.pathOf('environment');
-  const pairs = node === undefined ? [] : listPairs({ node, path });
+  const pairs = node === undefined ? [] : readKeyValuePairs({ node, path });
   return new Map(
     pairs.map(([name, given]) => {
       const value =

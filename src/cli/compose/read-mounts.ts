@@ -3,7 +3,7 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { DocumentError } from '../../documents/document-error.ts';
 import { MapFieldReader } from '../../documents/fields.ts';
 import { readAsKubectl } from '../../documents/scalars.ts';
-import { nameMount, toName } from '../instance/shared/docker-words.ts';
+import { nameMount, toName } from '../instance/shared/docker-flags.ts';
 import { isDevicePath, reportSkippedDevice } from './device-nodes.ts';
 import {
   listItems,
@@ -15,7 +15,7 @@ import {
   type Rule,
   type Setting,
 } from './setting.ts';
-import { readSize } from './units.ts';
+import { readSizeMib } from './units.ts';
 
 interface Mount {
   readonly type: string;
@@ -233,7 +233,7 @@ function addTmpfs({ target, options }: Pick<Mount, 'options' | 'target'>, settin
   const disk: InstanceDeviceDisk = { source: 'tmpfs:', size: defaultTmpfsSize, mode: '1777' };
   for (const option of options) {
     const [key = '', value = ''] = option.split('=');
-    if (key === 'size' && readSize(value) !== undefined) disk.size = readSize(value);
+    if (key === 'size' && readSizeMib(value) !== undefined) disk.size = readSizeMib(value);
     else if (/^mode=0?[0-7]{3,4}$/.test(option)) disk.mode = value.slice(-4);
     else if (/^[ug]id=\d+$/.test(option) && Number(value) <= 65_535)
       Object.assign(disk, { [key]: Number(value) });

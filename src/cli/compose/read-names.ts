@@ -1,5 +1,5 @@
 import type { MapFieldReader } from '../../documents/fields.ts';
-import { toName } from '../instance/shared/docker-words.ts';
+import { toName } from '../instance/shared/docker-flags.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
 

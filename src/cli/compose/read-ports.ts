@@ -1,5 +1,5 @@
 import { MapFieldReader } from '../../documents/fields.ts';
-import { publishFlagSyntax, parsePublishFlag } from '../instance/shared/docker-words.ts';
+import { publishFlagSyntax, parsePublishFlag } from '../instance/shared/docker-flags.ts';
 import { listItems, listUnhandledKeys, quote, readText, type Setting } from './setting.ts';
 
 interface Port {

@@ -3,7 +3,7 @@ import { secrets, type Secret } from '../../api/builtin.ts';
 import type { InstanceFile } from '../../api/generated/instance.ts';
 import { mebibyte } from '../../base/sizes.ts';
 import { MapFieldReader } from '../../documents/fields.ts';
-import { toName } from '../instance/shared/docker-words.ts';
+import { toName } from '../instance/shared/docker-flags.ts';
 import { readFileMounts, readMode } from './read-mounts.ts';
 import { listItems, quote, readText, type Setting } from './setting.ts';
 import type { Scope } from './substitute.ts';

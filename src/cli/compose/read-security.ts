@@ -1,7 +1,7 @@
 import { capabilityNames, alwaysDroppedCapabilities } from '../../api/instance/capabilities.ts';
 import { findClosestWord } from '../../base/suggest-valid-values.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
-import { listPairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
+import { readKeyValuePairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
 
 /** Capabilities that the kernel checks against the host's user namespace, so they have little effect in a container. */
 const hostWide: ReadonlySet<string> = new Set([
@@ -42,7 +42,7 @@ export function readSecurityOptions(setting: Setting): void {
 }
 
 export function readSysctls(setting: Setting): void {
-  for (const [name, value] of listPairs(setting)) {
+  for (const [name, value] of readKeyValuePairs(setting)) {
     const text = value?.text ?? '';
     if (/^[a-z][a-z0-9_]{0,15}(\.[\w-]{1,64}){1,7}$/.test(name) && /^[\t -~]{1,1024}$/.test(text))
       setByPath(setting.spec, ['linux', 'sysctl', name], text);

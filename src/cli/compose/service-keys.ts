@@ -11,7 +11,7 @@ import { readCapabilities, readSecurityOptions, readSysctls } from './read-secur
 import {
   listItems,
   listUnhandledKeys,
-  listPairs,
+  readKeyValuePairs,
   listTexts,
   quote,
   readFlag,
@@ -22,7 +22,7 @@ import {
 } from './setting.ts';
 import { splitCommand } from './split-command.ts';
 import type { Scope } from './substitute.ts';
-import { readSeconds, readSize } from './units.ts';
+import { readSeconds, readSizeMib } from './units.ts';
 import { nameInstance } from './read-names.ts';
 
 export const buildUnsupportedMessage =
@@ -64,7 +64,7 @@ function field(path: string, read: (text: string) => unknown, isDefault = /^$/):
 const matching = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined);
 const accountName = /^\w[\w.-]{0,63}$/;
 const unlimited = /^(|0|0\.0+|-1)$/;
-const memory = field('resources.memory', readSize, unlimited);
+const memory = field('resources.memory', readSizeMib, unlimited);
 const cpus = field(
   'resources.cpuAllowance',
   (text) =>
@@ -211,7 +211,7 @@ function readGroups(setting: Setting): void {
 
 /** Docker's labels are free text, whereas Kubernetes restricts their syntax. */
 function readLabels(setting: Setting): void {
-  const labels = listPairs(setting);
+  const labels = readKeyValuePairs(setting);
   for (const [name, value] of labels) (setting.spec.config ??= {})[`user.label.${name}`] = value?.text ?? '';
   if (labels.some(([name]) => name.startsWith('traefik.')))
     setting.note("are kept as user.label.* in config, but Traefik reads labels only from Docker's API");

@@ -57,7 +57,10 @@ export function listTexts(value: Value): readonly string[] {
 }
 
 /** Reads a map, or a list of `NAME=VALUE`. The value is undefined for a name alone. */
-export function listPairs({ node, path }: Value): readonly (readonly [string, ScalarNode | undefined])[] {
+export function readKeyValuePairs({
+  node,
+  path,
+}: Value): readonly (readonly [string, ScalarNode | undefined])[] {
   if (node.kind === 'mapping') {
     return [...node.entries].map(([name, { value }]) => {
       if (value.kind !== 'scalar')

@@ -18,8 +18,8 @@ import { nameRemoteImage } from '../../api/image/remote-image-ref.ts';
 import { DocumentError } from '../../documents/document-error.ts';
 import { MapFieldReader } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
-import { toName } from '../instance/shared/docker-words.ts';
-import { checkKeys, refuseVersion1 } from './check-keys.ts';
+import { toName } from '../instance/shared/docker-flags.ts';
+import { rejectUnknownKeys, refuseVersion1 } from './check-keys.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
 import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
@@ -72,7 +72,7 @@ export async function translateCompose(
   options: ComposeOptions,
 ): Promise<ComposeTranslation> {
   refuseVersion1(document);
-  if (document.kind === 'mapping') checkKeys(document);
+  if (document.kind === 'mapping') rejectUnknownKeys(document);
   if (childOf(document, 'services')?.kind !== 'mapping')
     throw new DocumentError({ file: document.file }, 'it has no services, so it is not a Compose file');
   const notes = createTranslationNotes();

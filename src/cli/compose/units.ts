@@ -1,7 +1,7 @@
 import { mebibyte } from '../../base/sizes.ts';
 
 /** Returns whole MiB, rounded up. Docker counts in powers of 1024, whatever the unit. Undefined if the size is invalid or zero. */
-export function readSize(text: string): string | undefined {
+export function readSizeMib(text: string): string | undefined {
   const [, count, unit = ''] = /^(\d{1,18}(?:\.\d+)?) ?(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
   const bytes = Number(count) * 1024 ** ['', 'k', 'm', 'g', 't'].indexOf(unit);
   return bytes > 0 ? `${Math.ceil(bytes / mebibyte)}MiB` : undefined;

@@ -59,8 +59,8 @@ export async function initHost(flags: InitFlags): Promise<void> {
   for (const text of notes) printNote(text);
   await applyInitPlan(plan, { daemon, dataDir, report });
   if (flags.discover !== true) return;
-  const { openSession } = await import('../shared/discovery/open-session.ts');
-  await openSession({
+  const { openJoinSession } = await import('../shared/discovery/open-session.ts');
+  await openJoinSession({
     kubeconfig: path.join(dataDir, 'admin.kubeconfig'),
     name: nameOf(plan),
     host: interfaceAddressOf(plan.address),

@@ -13,7 +13,7 @@ import type { Preseed, PreseedCluster, PreseedMemberConfig, PreseedNetwork } fro
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
 import { planGrants } from './plan-grants.ts';
-import { requireResources, type NewHost } from './require-resources.ts';
+import { requireReferencedResources, type NewHost } from './require-resources.ts';
 import { withKeyErrorPath, withKeyErrorLocation, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../shared/format-error.ts';
 import { translatePreseed, trustPasswordKey, type TranslatedPreseedObject } from './translate.ts';
@@ -97,7 +97,7 @@ export function planInit(
       ...readMaas(preseed.config),
     };
     const trustPassword = readTrustPassword(preseed.config, note);
-    if (newHost !== undefined) requireResources(translated, newHost);
+    if (newHost !== undefined) requireReferencedResources(translated, newHost);
     return trustPassword === undefined ? plan : { ...plan, trustPassword };
   });
 }

@@ -18,7 +18,10 @@ interface Typed<Spec> {
 }
 
 /** Throws a `KeyError` for a pool, network, interface or disk that neither the preseed nor the host has. */
-export function requireResources(translated: readonly TranslatedPreseedObject[], host: NewHost): void {
+export function requireReferencedResources(
+  translated: readonly TranslatedPreseedObject[],
+  host: NewHost,
+): void {
   const ofKind = <Spec>(kind: string): readonly Typed<Spec>[] =>
     translated
       .filter(({ object }) => object.kind === kind)

@@ -18,7 +18,7 @@ import { groupForm } from '../../lxd/forms/cluster-forms.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
 import {
   findLxdKeyOfField,
-  translateCommon,
+  translateDescriptionAndConfig,
   type LxdBody,
   type LxdForm,
   type TranslationContext,
@@ -185,7 +185,7 @@ function translateCluster(
       Object.entries(config).filter(([key]) => !plannedKeys.test(key) && !proxyKeys.has(key)),
     ),
   };
-  const spec = { ...translateCommon(settingRules, body, {}, site), ...(proxy && { proxy }) };
+  const spec = { ...translateDescriptionAndConfig(settingRules, body, {}, site), ...(proxy && { proxy }) };
   const locate = (field: string): KeyPath => [
     'config',
     ...findLxdKeyOfField({ rules: settingRules }, body, field).slice(1),

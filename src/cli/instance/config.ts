@@ -1,6 +1,6 @@
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { profiles } from '../../api/generated/resources.ts';
-import { printValue } from '../shared/escape-console.ts';
+import { printValue } from '../shared/sanitize-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';

@@ -4,7 +4,7 @@ import { profiles } from '../../api/generated/resources.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { translateChange, translateUnset } from '../../lxd/translate-device.ts';
+import { buildDevicePatch, translateUnset } from '../../lxd/translate-device.ts';
 import { openInstanceOrProfile, type InstanceOrProfile } from './shared/configured.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
@@ -82,7 +82,7 @@ export async function overrideDevice(
 }
 
 function readChange(device: string, present: ProfileDevice, settings: readonly string[]): object {
-  return translateChange(present, Object.fromEntries(readKeyValues(settings)), device);
+  return buildDevicePatch(present, Object.fromEntries(readKeyValues(settings)), device);
 }
 
 function requireDevice({ name, spec }: InstanceOrProfile, device: string, remedy: string): ProfileDevice {

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { runRemote } from '../../runtime/run-remote.ts';
+import { execInInstance } from '../../runtime/exec-in-instance.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { runAttached, type AttachOptions } from './shared/run-attached.ts';
@@ -127,7 +127,11 @@ async function serveScreen(connection: ClusterConnection, name: string): Promise
   using undo = new DisposableStack();
   undo.defer(() => viewer.destroy());
   const path = `${resourcePath(instances, { name, namespace })}/console?type=vnc&stdin=true&stdout=true`;
-  const screen = await runRemote(endpoint, path, { stdin: viewer, stdout: viewer, stderr: process.stderr });
+  const screen = await execInInstance(endpoint, path, {
+    stdin: viewer,
+    stdout: viewer,
+    stderr: process.stderr,
+  });
   undo.defer(() => screen.close());
   await Promise.race([screen.ended, left]);
 }

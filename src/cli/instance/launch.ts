@@ -15,7 +15,7 @@ import {
 import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
-import { readMount } from './shared/docker-words.ts';
+import { readMount } from './shared/docker-flags.ts';
 import {
   buildLaunchSpec,
   namedProfiles,
@@ -34,7 +34,7 @@ import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { launchForm } from '../../lxd/forms/instance-forms.ts';
 import { hasEphemeralInstanceEnded, hasExited } from '../../api/instance/should-run.ts';
 
@@ -69,7 +69,7 @@ async function launchInstance(
 ): Promise<void> {
   const { namespace } = connection;
   await requireNamespace(connection, namespace);
-  const input = await readInput(connection, instances, {
+  const input = await readInputDocument(connection, instances, {
     input: flags.input,
     form: launchForm,
     stored: {},

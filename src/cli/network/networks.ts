@@ -5,7 +5,7 @@ import { keyOf } from '../../api/resource.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { printValue } from '../shared/escape-console.ts';
+import { printValue } from '../shared/sanitize-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { openInstanceOrProfile } from '../instance/shared/configured.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
@@ -19,8 +19,8 @@ import { formatObject, type Column } from '../shared/output.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntilReady } from '../shared/wait-until-ready.ts';
-import { formatSetting, withSettings } from '../../lxd/network-settings.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { formatSetting, withLxdConfigKeys } from '../../lxd/network-settings.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
 
@@ -74,7 +74,7 @@ export async function createNetwork(
   { input, target, type }: InputFlags & Partial<Pick<Network['spec'], 'type'>> & TargetFlags,
 ): Promise<void> {
   const stored = { type: type ?? 'bridge' };
-  const given = await readInput(connection, networks, {
+  const given = await readInputDocument(connection, networks, {
     input,
     form: networkForm,
     stored,
@@ -82,7 +82,7 @@ export async function createNetwork(
   });
   const base = { ...stored, ...given.spec, ...(type !== undefined && { type }) };
   const spec =
-    input !== undefined && words.length === 0 ? base : withSettings(base, readKeyValues(words), target);
+    input !== undefined && words.length === 0 ? base : withLxdConfigKeys(base, readKeyValues(words), target);
   await requireTarget(connection, target);
   const ifTaken = `network "${name}" already exists; change it with "muster network set", with --target for one member`;
   const created = await given.write(() =>
@@ -130,7 +130,7 @@ export async function setNetwork(
   flags: TargetFlags,
 ): Promise<void> {
   await requireTarget(connection, flags.target);
-  await change(connection, name, (spec) => withSettings(spec, readKeyValues(words), flags.target));
+  await change(connection, name, (spec) => withLxdConfigKeys(spec, readKeyValues(words), flags.target));
 }
 
 export function unsetNetwork(
@@ -139,7 +139,9 @@ export function unsetNetwork(
   key: string,
   flags: TargetFlags,
 ): Promise<void> {
-  return change(connection, name, (spec) => withSettings(spec, new Map([[key, undefined]]), flags.target));
+  return change(connection, name, (spec) =>
+    withLxdConfigKeys(spec, new Map([[key, undefined]]), flags.target),
+  );
 }
 
 /** The member list is replaced whole, so the write is conditional on the version that was read. */

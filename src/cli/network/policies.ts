@@ -18,7 +18,7 @@ import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
 import { suggestValidValues } from '../../base/suggest-valid-values.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { omitUndefined } from '../../base/json-object.ts';
@@ -116,7 +116,7 @@ export async function createAcl(connection: ClusterConnection, name: string, fla
     spec: given,
     metadata,
     write,
-  } = await readInput(connection, networkACLs, { input: flags.input, form: aclForm, stored: {} });
+  } = await readInputDocument(connection, networkACLs, { input: flags.input, form: aclForm, stored: {} });
   const spec = {
     ...patchSpec(given, omitUndefined({ ingress, egress })),
     ...(instanceSelector && { instanceSelector }),
@@ -163,7 +163,7 @@ export async function createAddressSet(
     spec: given,
     metadata,
     write,
-  } = await readInput(connection, networkAddressSets, { input, form: addressSetForm, stored: {} });
+  } = await readInputDocument(connection, networkAddressSets, { input, form: addressSetForm, stored: {} });
   const spec = { ...given, addresses: [...(given.addresses ?? []), ...addresses] };
   const created = await write(() => createObject(connection, networkAddressSets, name, { metadata, spec }));
   await waitUntilReady(connection, networkAddressSets, created);
@@ -206,7 +206,7 @@ export async function createForward(
     spec: given,
     metadata,
     write,
-  } = await readInput(connection, networkForwards, { input, stored: {} });
+  } = await readInputDocument(connection, networkForwards, { input, stored: {} });
   const spec = { ...given, network, listenAddress, ...(ports && { ports }), targets: words.map(parseTarget) };
   const created = await write(() => createObject(connection, networkForwards, name, { metadata, spec }));
   const { status } = await waitUntil(connection, networkForwards, created, (seen) =>

@@ -12,7 +12,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 /** Exits with 1 unless the packet arrives on every path. */
-export async function traceNetwork(
+export async function printPacketTrace(
   connection: ClusterConnection,
   from: string,
   to: string,

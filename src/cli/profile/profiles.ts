@@ -2,7 +2,7 @@ import { instanceProfiles } from '../../api/defaults.ts';
 import type { Profile, ProfileSpec } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { printValue } from '../shared/escape-console.ts';
+import { printValue } from '../shared/sanitize-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { getProfile, openInstanceOrProfile, type InstanceOrProfile } from '../instance/shared/configured.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
@@ -13,7 +13,7 @@ import type { Column } from '../shared/output.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { formatYaml } from '../shared/yaml.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
 
@@ -36,7 +36,7 @@ export async function createProfile(
   { input }: InputFlags,
 ): Promise<void> {
   const patch = configPatchFor(readKeyValues(settings), profileRules);
-  const { spec, metadata, write } = await readInput(connection, profiles, {
+  const { spec, metadata, write } = await readInputDocument(connection, profiles, {
     input,
     form: profileForm,
     stored: {},

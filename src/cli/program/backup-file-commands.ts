@@ -17,7 +17,7 @@ export function addBackupFileCommands(backup: Command, addChoice: (command: Comm
     .option('--volume <name>', 'only those that have this volume')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(lazyClusterAction(async () => (await import('../backup/restore-points.ts')).listPoints));
+    .action(lazyClusterAction(async () => (await import('../backup/restore-points.ts')).listRestorePoints));
   addChoice(backup.command('items <place>'))
     .description('list the instances, volumes and images in a backup; needs no cluster')
     .option('-n, --namespace <namespace>', 'only those of this namespace')

@@ -42,7 +42,7 @@ function addJoinCommands(cluster: Command): void {
     .description('print a single-use token with which a host can join under this name')
     .option('-q, --quiet', 'print only the token')
     .option('--witness', 'the host only votes in the database, and runs nothing')
-    .action(lazyClusterAction(async () => (await import('../cluster/tokens.ts')).addMember));
+    .action(lazyClusterAction(async () => (await import('../cluster/tokens.ts')).printNewJoinToken));
   cluster
     .command('list-tokens')
     .description('list the unused join tokens')

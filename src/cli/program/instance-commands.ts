@@ -45,7 +45,7 @@ export function addInstanceCommands(program: Command): void {
       '--target <member>',
       'the member that has its mounted paths, or @GROUP for any member of a cluster group',
     )
-    .action(lazyAction(async () => (await import('../compose/compose.ts')).printCompose));
+    .action(lazyAction(async () => (await import('../compose/compose.ts')).printComposeAsManifests));
   program
     .command('info <instance>')
     .description("show an instance's state, and what it is waiting for")

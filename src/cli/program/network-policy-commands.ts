@@ -56,7 +56,7 @@ export function addPolicyCommands(network: Command): void {
       'after',
       '\n  muster network trace web db 5432\n  muster network trace shop/web 192.0.2.53 53/udp',
     )
-    .action(lazyClusterAction(async () => (await import('../network/trace.ts')).traceNetwork));
+    .action(lazyClusterAction(async () => (await import('../network/trace.ts')).printPacketTrace));
 }
 
 function addAclCommands(acl: Command): void {

@@ -8,7 +8,7 @@ import { replicatorLabel } from '../../api/link/replica.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { printValue } from '../shared/escape-console.ts';
+import { printValue } from '../shared/sanitize-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { createListCommand } from '../shared/list-command.ts';
@@ -17,7 +17,7 @@ import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchConfig, patchSpec, readSetting } from '../../lxd/translate-config.ts';
 import { omitUndefined, valueAt } from '../../base/json-object.ts';
 import { replicatorForm, replicatorRules } from '../../lxd/forms/cluster-forms.ts';
@@ -105,7 +105,7 @@ export async function createReplicator(
   { description, input }: InputFlags & { readonly description?: string },
 ): Promise<void> {
   const patch = { ...patchConfig(replicatorRules, readKeyValues(words)), ...omitUndefined({ description }) };
-  const given = await readInput(connection, replicators, {
+  const given = await readInputDocument(connection, replicators, {
     input,
     form: replicatorForm,
     stored: { cluster: '' },

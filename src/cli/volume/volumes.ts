@@ -29,7 +29,7 @@ import { volumeRules } from '../../lxd/volume-settings.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { runOperation } from '../shared/run-operation.ts';
-import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { patchConfig, patchSpec } from '../../lxd/translate-config.ts';
 import { volumeForm } from '../../lxd/forms/storage-forms.ts';
@@ -118,7 +118,11 @@ export async function createVolume(
   { input, target, type }: InputFlags & TargetFlags & { readonly type?: 'block' | 'filesystem' },
 ): Promise<void> {
   const patch = patchConfig(volumeRules, readKeyValues(words));
-  const given = await readInput(connection, storageVolumes, { input, form: volumeForm, stored: { pool } });
+  const given = await readInputDocument(connection, storageVolumes, {
+    input,
+    form: volumeForm,
+    stored: { pool },
+  });
   await requirePoolAndMember(connection, pool, target);
   const wanted = patchSpec(given.spec, {
     ...patch,

@@ -11,7 +11,7 @@ import type { Logger } from '../../base/logger.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer } from '../membership/membership.ts';
 import type { DatabaseClient } from './database.ts';
-import { sendConnection, sendIdentity, sendMembers, type RaftIdentity } from './raft-listener.ts';
+import { passSocketToHelper, sendIdentity, sendMembers, type RaftIdentity } from './raft-listener.ts';
 import { createDatabaseClient } from './wire/connection.ts';
 
 export interface EngineOptions {
@@ -163,7 +163,7 @@ class EngineSupervisor implements Engine {
 
   acceptRaft(socket: Socket, hello: Buffer): void {
     if (this.#child === undefined) socket.destroy();
-    else sendConnection(this.#child, socket, hello);
+    else passSocketToHelper(this.#child, socket, hello);
   }
 
   updatePeers(peers: readonly Peer[]): void {

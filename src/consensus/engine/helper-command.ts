@@ -11,7 +11,7 @@ export interface HelperCommand {
 }
 
 /** Runs one `muster-dqlite` command to completion. */
-export async function runHelper({ helperPath, args, doing, limitMs }: HelperCommand): Promise<void> {
+export async function runDqliteHelper({ helperPath, args, doing, limitMs }: HelperCommand): Promise<void> {
   const child = spawn(helperPath, args, {
     stdio: ['pipe', 'ignore', 'pipe'],
     timeout: limitMs,
@@ -42,7 +42,7 @@ const rewriteLimitMs = 60_000; // the helper reads the whole Raft log
 export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): Promise<void> {
   const address = `member:${id}`;
   const place = ['--dir', directory, '--id', id, '--address', address];
-  await runHelper({
+  await runDqliteHelper({
     helperPath,
     args: ['recover', ...place, '--node', `${id},${address},0`],
     doing: `rewriting the Raft configuration in ${directory}`,
@@ -58,7 +58,7 @@ const stopLimitMs = 15_000;
  * meanwhile is corrupt, and libuv's copy never finishes.
  */
 export async function waitUntilUnused(helperPath: string, directory: string): Promise<void> {
-  await runHelper({
+  await runDqliteHelper({
     helperPath,
     args: ['wait', '--dir', directory, '--lock-wait-ms', String(stopLimitMs)],
     doing: `waiting for the database in ${directory}`,

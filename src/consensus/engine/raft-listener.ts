@@ -22,7 +22,7 @@ export function sendMembers({ stdin }: ChildProcess, peers: readonly Peer[]): vo
 }
 
 /** Passes a socket to the helper. This process can no longer use it afterwards. */
-export function sendConnection(helper: ChildProcess, socket: Socket, hello: Buffer): void {
+export function passSocketToHelper(helper: ChildProcess, socket: Socket, hello: Buffer): void {
   if (!helper.connected) {
     socket.destroy();
     return;

@@ -26,7 +26,7 @@ const attemptLimitMs = 10_000;
 const pauseMs = 1_000;
 
 /** Updates this member's entry in the peer directory, because its address may have changed. */
-export function registerSelf(options: RegisterSelfOptions): Registration {
+export function updateOwnPeerEntry(options: RegisterSelfOptions): Registration {
   const closing = new AbortController();
   const registered = Promise.withResolvers<undefined>();
   const running = run(options, closing.signal, () => registered.resolve(undefined));

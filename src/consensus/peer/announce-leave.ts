@@ -21,7 +21,7 @@ const pauseMs = 25;
  * Notifies the leader that this member is about to stop. Returns whether the leader has dealt with its vote. Gives up if
  * there is no answer for a while, or at once if there is no leader and no election is under way.
  */
-export async function announceLeave(
+export async function announceShutdownToLeader(
   deps: LeaveDeps,
   isElecting: boolean,
   signal: AbortSignal,

@@ -24,7 +24,7 @@ const voterRounds = 3;
  * Returns the next member to ask for the leader, or undefined at the end of a round. The order is the named successor,
  * dqlite's leader, the leader that another member named, and then a few voters or other members.
  */
-export function chooseCandidate(
+export function chooseMemberToAskForLeader(
   { self, peers, leaderHint, isVoter, random }: SearchDeps,
   { successor, told, lost }: Clues,
   { tried, failedRounds }: { readonly tried: ReadonlySet<string>; readonly failedRounds: number },

@@ -15,13 +15,13 @@ export interface FollowerStreamOptions {
   readonly term: { readonly term: number; readonly feed: RevisionFeed };
   readonly state: StoreState;
   readonly clock: Clock;
-  readonly frames: BatchFrames;
+  readonly frames: EncodedBatchCache;
   /** Keeps the connection open when the feed ends, so that the follower can follow the next leader over it. */
   readonly isKept?: boolean;
 }
 
 /** Encodes each batch once, however many members follow. */
-export class BatchFrames {
+export class EncodedBatchCache {
   readonly #frames = new WeakMap<readonly CommittedRevision[], Buffer>();
 
   get(batch: readonly CommittedRevision[], compacted: number): Buffer {
@@ -32,7 +32,7 @@ export class BatchFrames {
 }
 
 /** Starts the feed after the current response has been sent, because the follower must know the term first. */
-export function startStream(
+export function startChangeFeed(
   connection: PeerConnection,
   options: FollowerStreamOptions,
   fromRevision: number,

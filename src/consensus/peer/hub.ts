@@ -4,7 +4,7 @@ import { ConsensusError } from '../consensus-error.ts';
 import type { Peer } from '../membership/membership.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';
 import type { StoreState } from '../store/state/store-state.ts';
-import { type BatchFrames, startStream } from './follower-stream.ts';
+import { type EncodedBatchCache, startChangeFeed } from './follower-stream.ts';
 import { encodeFrame, type Frame } from './frame.ts';
 import { readCount } from './messages.ts';
 import type { PeerConnection } from './peer-connection.ts';
@@ -21,7 +21,7 @@ export interface RelayHubOptions {
   readonly state: StoreState;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly frames: BatchFrames;
+  readonly frames: EncodedBatchCache;
   readonly upstream: () => Upstream | undefined;
   /** The monotonic time at which each member was last heard here. */
   readonly heardMs: ReadonlyMap<string, number>;
@@ -72,7 +72,7 @@ export class RelayHub {
     this.#downstream.set(connection, { member: peer.name, session, upstream });
     this.#scheduleReport();
     this.#options.logger.debug({ member: peer.name, revision }, 'a member is following through this hub');
-    startStream(
+    startChangeFeed(
       connection,
       { term: upstream, state, frames, clock, isKept: header['canStay'] === true },
       revision,

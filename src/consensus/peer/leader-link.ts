@@ -10,8 +10,8 @@ import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { CommitTarget, CommitTargetHolder } from '../store/commit-target.ts';
 import type { StoreState } from '../store/state/store-state.ts';
-import { announceLeave } from './announce-leave.ts';
-import { chooseCandidate, shuffle, type SearchDeps } from './choose-candidate.ts';
+import { announceShutdownToLeader } from './announce-leave.ts';
+import { chooseMemberToAskForLeader, shuffle, type SearchDeps } from './choose-candidate.ts';
 import { FollowerConnection } from './follower-connection.ts';
 import { encodeFrame, type Header } from './frame.ts';
 import type { Upstream } from './hub.ts';
@@ -138,7 +138,7 @@ export class LeaderLink {
   leave(isElecting: boolean, signal: AbortSignal): Promise<boolean> {
     this.#isLeaving = true;
     const leader = { upstream: () => this.#upstream, isLeaderKnown: () => this.#isLeaderKnown() };
-    return announceLeave({ ...this.#options, ...leader }, isElecting, signal);
+    return announceShutdownToLeader({ ...this.#options, ...leader }, isElecting, signal);
   }
 
   async close(): Promise<void> {
@@ -228,7 +228,7 @@ export class LeaderLink {
     const ask: Ask = failedRounds < patientRounds && !isVoter ? { isPatient: true } : askLeader;
     const next = (): Peer | undefined => {
       const clues = { successor: this.#successor, told: this.#told, lost: this.#lost };
-      return chooseCandidate(this.#options, clues, { tried, failedRounds });
+      return chooseMemberToAskForLeader(this.#options, clues, { tried, failedRounds });
     };
     for (let peer = next(); peer !== undefined; peer = next()) {
       tried.add(peer.id);

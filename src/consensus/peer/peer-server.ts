@@ -12,7 +12,7 @@ import type { DiskLevel } from '../space/disk-level.ts';
 import type { LeadingTerm } from '../store/leading/leading-term.ts';
 import type { StoreState } from '../store/state/store-state.ts';
 import { DirectFollowers } from './direct-followers.ts';
-import { BatchFrames, startStream } from './follower-stream.ts';
+import { EncodedBatchCache, startChangeFeed } from './follower-stream.ts';
 import type { Frame, Header } from './frame.ts';
 import { RelayHub, type Upstream } from './hub.ts';
 import type { MemberReportHandler } from './leader-reports.ts';
@@ -93,7 +93,7 @@ class ServerOfPeers implements PeerServer {
   readonly #sessions = new Map<string, string>();
   readonly #hub: RelayHub;
   readonly #sockets = new Set<Socket>();
-  readonly #frames = new BatchFrames();
+  readonly #frames = new EncodedBatchCache();
 
   constructor(options: PeerServerOptions) {
     const { state, clock, logger, upstream } = options;
@@ -241,7 +241,7 @@ class ServerOfPeers implements PeerServer {
     this.#hub.forget(connection);
     this.#followers.add(connection, { name: peer.name, hasReplica, diskLevel, isPinned });
     if (diskLevel !== 'ok') this.#options.onDiskLevels();
-    startStream(connection, { term, state, clock, frames: this.#frames }, revision);
+    startChangeFeed(connection, { term, state, clock, frames: this.#frames }, revision);
     logger.debug({ member: peer.name, revision }, 'a member is following');
     return { ...answer, isDirect: true };
   }

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { alignTimer } from '../../base/align-timer.ts';
 import type { Logger } from '../../base/logger.ts';
-import { describeDisk, evaluateDisk, type DiskMeasure, type DiskReport } from './disk-level.ts';
+import { describeFreeSpace, evaluateDisk, type DiskMeasure, type DiskReport } from './disk-level.ts';
 import type { DiskReserve } from './disk-reserve.ts';
 
 export interface DiskGaugeOptions {
@@ -106,7 +106,7 @@ export class DiskGauge {
   #announce(): void {
     const { logger } = this.#options;
     const { level } = this.#report;
-    const fields = { level, disk: describeDisk(this.#report) };
+    const fields = { level, disk: describeFreeSpace(this.#report) };
     if (level === 'ok') logger.info(fields, "the database's disk has free space again");
     else logger.warn(fields, "the database's disk is nearly full");
     for (const changed of [...this.#listeners]) changed();

@@ -43,7 +43,7 @@ export function evaluateDisk(measure: DiskMeasure, before: DiskLevel): DiskRepor
 }
 
 /** Describes the free space, for messages about rejected writes. */
-export function describeDisk({ freeBytes, neededBytes, reserveBytes, level }: DiskReport): string {
+export function describeFreeSpace({ freeBytes, neededBytes, reserveBytes, level }: DiskReport): string {
   const inMebibytes = (bytes: number): string => `${Math.floor(bytes / mebibyte)} MiB`;
   const left = `${inMebibytes(freeBytes)} left where the database needs ${inMebibytes(neededBytes)}`;
   return level === 'full' ? `${left}, and ${inMebibytes(reserveBytes)} reserved for deletions` : left;

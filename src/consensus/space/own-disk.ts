@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import { runHelper } from '../engine/helper-command.ts';
+import { runDqliteHelper } from '../engine/helper-command.ts';
 import { DiskGauge } from './disk-gauge.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { measureDisk } from './measure-disk.ts';
@@ -22,7 +22,7 @@ export function createDatabaseDiskGauge(options: DatabaseDiskGaugeOptions): Disk
   const reserve = new DiskReserve({
     grow(bytes) {
       const args = ['reserve', '--reserve', reserveFile, '--reserve-bytes', String(bytes)];
-      return runHelper({ helperPath, args, doing: 'reserving space', limitMs: reserveLimitMs });
+      return runDqliteHelper({ helperPath, args, doing: 'reserving space', limitMs: reserveLimitMs });
     },
     clock,
     logger,

@@ -6,7 +6,7 @@ import { ConsensusError } from '../consensus-error.ts';
 import type { StoredEntry, Transaction } from '../store/store.ts';
 import { evaluateDiskSpaceAdmission, type DiskSpaceAdmission } from './admission.ts';
 import type { DiskGauge } from './disk-gauge.ts';
-import { describeDisk, isWorse, type DiskLevel } from './disk-level.ts';
+import { describeFreeSpace, isWorse, type DiskLevel } from './disk-level.ts';
 import { findDisallowedWrite, type LowSpaceWritablePrefixes } from './space-rules.ts';
 
 export interface SpaceGuardOptions {
@@ -148,7 +148,7 @@ export class SpaceGuard {
     this.#handedOverMs = clock.monotonicMs();
     this.#lastSuccessor = successor;
     logger.warn(
-      { successor, disk: describeDisk(gauge.report) },
+      { successor, disk: describeFreeSpace(gauge.report) },
       "handing leadership over: this member's disk is nearly full",
     );
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over', this.#closing.signal);
@@ -162,7 +162,7 @@ export class SpaceGuard {
   #describe(): string {
     const { self, gauge } = this.#options;
     const { short } = this.#admission;
-    const own = gauge.report.level === 'ok' ? '' : ` (${self.name}: ${describeDisk(gauge.report)})`;
+    const own = gauge.report.level === 'ok' ? '' : ` (${self.name}: ${describeFreeSpace(gauge.report)})`;
     const names = short.length === 0 ? self.name : short.join(', ');
     return `the disk of ${names} is nearly full${own}; deletions are still accepted, and free space`;
   }

@@ -10,7 +10,7 @@ import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createAuthorityReader } from './authority.ts';
-import { reconcileDeployment } from './reconcile-deployment.ts';
+import { reconcileDatabaseMembersAndCerts } from './reconcile-deployment.ts';
 import { reconcileNetworks } from './reconcile-networks.ts';
 import type { OvnControllerContext } from './ovn-controller-context.ts';
 import { liveMoveTargetOf } from './read-inputs.ts';
@@ -81,7 +81,11 @@ export function createOvnController(
     async handle(key, signal) {
       const cluster = informers.clusters.get(clusterName);
       if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;
-      return (key === 'deployment' ? reconcileDeployment : reconcileNetworks)(term, cluster, signal);
+      return (key === 'deployment' ? reconcileDatabaseMembersAndCerts : reconcileNetworks)(
+        term,
+        cluster,
+        signal,
+      );
     },
   });
 }

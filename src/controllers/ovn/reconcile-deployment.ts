@@ -17,7 +17,7 @@ const timeoutMs = 120_000;
 const recheckMs = 10_000;
 
 /** Records in the Cluster which members run OVN's databases, and signs the members' keys. */
-export async function reconcileDeployment(
+export async function reconcileDatabaseMembersAndCerts(
   term: OvnControllerContext,
   cluster: Cluster,
   signal: AbortSignal,

@@ -6,7 +6,7 @@ import { networks as resource } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
 import {
   isOvn,
-  listRemotes,
+  listDatabaseEndpoints,
   ovnRowNamePrefix,
   ovnClientSecret,
   ovnDatabases,
@@ -145,7 +145,7 @@ async function withLeader<T>(
   signal: AbortSignal,
   work: (connection: OvsdbConnection) => Promise<T>,
 ): Promise<T> {
-  const remotes = listRemotes(cluster, database);
+  const remotes = listDatabaseEndpoints(cluster, database);
   if (remotes.length === 0)
     throw new Error('no member runs the OVN databases yet; install the package ovn-central');
   const credentials = await findCredentials(term, cluster, remotes, signal);

@@ -17,7 +17,7 @@ import {
   type InstanceOrVolume,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { TransferRefused } from './transfer-context.ts';
-import { TransferEndpoint } from './side.ts';
+import { TransferEndpoint } from './transfer-endpoint.ts';
 import type { TransferTools } from './transfer.ts';
 
 interface Unit extends Pick<TransferSpec, 'of' | 'withoutVolumes'> {
@@ -32,7 +32,7 @@ const maxTransfers = 2_000;
  * Sets this request on a Transfer for each instance, and each volume that does not go with one instance. Returns their
  * number.
  */
-export async function beginRun(
+export async function beginReplicatorRun(
   tools: TransferTools,
   replicator: Replicator,
   { id, restore: isRestore = false }: { readonly id: string; readonly restore?: boolean | undefined },

@@ -26,7 +26,7 @@ import {
   type PhaseWait,
 } from './transfer-context.ts';
 import { requireSameStandby } from './prepare.ts';
-import type { TransferEndpoint } from './side.ts';
+import type { TransferEndpoint } from './transfer-endpoint.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
 /** Takes a snapshot of each original, and fetches it into a snapshot of its copy. The copy itself is not changed yet. */

@@ -21,7 +21,7 @@ import {
   type TransferContext,
   type Phase,
 } from './transfer-context.ts';
-import type { TransferEndpoint } from './side.ts';
+import type { TransferEndpoint } from './transfer-endpoint.ts';
 
 type Machines = Readonly<Record<'copy' | 'original', Instance>>;
 

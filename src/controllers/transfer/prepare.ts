@@ -36,7 +36,7 @@ import {
   type PhaseWait,
 } from './transfer-context.ts';
 import { requireReplicaModes, requireSameVolumes } from './plan.ts';
-import { resourceOf } from './side.ts';
+import { resourceOf } from './transfer-endpoint.ts';
 import {
   dropConflictingAddresses,
   requireCreatableDisk,

@@ -22,7 +22,7 @@ import {
   type Phase,
 } from './transfer-context.ts';
 import { requireSameVolumes } from './plan.ts';
-import { resourceOf, type TransferEndpoint } from './side.ts';
+import { resourceOf, type TransferEndpoint } from './transfer-endpoint.ts';
 
 /** Sets `spec.hold` on the originals of a move, which stops them, and waits until their member reports the stop. */
 export const stopSourcesPhase: Phase = async (context) => {

@@ -25,7 +25,7 @@ import { commitDraft } from '../commit-draft.ts';
 import type { Controller } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import type { ControllerInformers } from '../informers.ts';
-import { beginRun } from './begin-run.ts';
+import { beginReplicatorRun } from './begin-run.ts';
 import type { TransferTools } from './transfer.ts';
 
 interface ReplicatorTools extends TransferTools {
@@ -152,7 +152,7 @@ async function beginDue(
   };
   Object.assign(status, { request: desired?.request, lastRunAt: formatTimestamp(nowMs) });
   try {
-    status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
+    status.run = { ...run, count: await beginReplicatorRun(tools, stored, run, signal) };
   } catch (error) {
     signal.throwIfAborted();
     // A transient error of our own API: the same run is retried, rather than skipped until the next one is due.

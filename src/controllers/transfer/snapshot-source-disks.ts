@@ -20,7 +20,7 @@ import {
   listDiskCopyPairs,
   requireSourceObject,
 } from './transfer-context.ts';
-import type { TransferEndpoint } from './side.ts';
+import type { TransferEndpoint } from './transfer-endpoint.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
 export function describePass({ run, status, stored, nowMs }: TransferContext): CaptureRequest {

@@ -5,7 +5,7 @@ import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import type { InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
-import type { TransferEndpoint } from './side.ts';
+import type { TransferEndpoint } from './transfer-endpoint.ts';
 
 /** One reconcile of a Transfer. Each phase is idempotent, because it checks both sides for what is already done. */
 export interface TransferContext {

@@ -37,7 +37,7 @@ import {
 } from './transfer-context.ts';
 import { planTransferPhase } from './plan.ts';
 import { createCopiesPhase } from './prepare.ts';
-import { TransferEndpoint, type TransferClients } from './side.ts';
+import { TransferEndpoint, type TransferClients } from './transfer-endpoint.ts';
 
 export interface TransferTools extends ControllerTools {
   readonly clusterApi: ClusterApi;

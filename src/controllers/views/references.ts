@@ -13,7 +13,7 @@ import {
   type Reservation,
 } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
-import { createReferrers, referenceTo } from './referrers.ts';
+import { createReferrers, referenceKeyOf } from './referrers.ts';
 
 /** Queries about references between objects, served from the caches. */
 export interface References {
@@ -77,7 +77,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     );
 
   const listUsingInstances = (resource: AnyResource, object: Named): readonly string[] => {
-    const keys = [...referrers.of(referenceTo(resource, object))];
+    const keys = [...referrers.of(referenceKeyOf(resource, object))];
     const holding =
       object.deletionTimestamp === undefined ? keys : keys.filter((key) => !isNewReplica(instances.get(key)));
     return holding.map((key) => `instance ${key}`);
@@ -85,18 +85,18 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
 
   return {
     listUsingInstances,
-    instancesOf: (resource, object) => findReferrers(referenceTo(resource, object)),
+    instancesOf: (resource, object) => findReferrers(referenceKeyOf(resource, object)),
     listUsers(resource, object) {
-      const reference = referenceTo(resource, object);
+      const reference = referenceKeyOf(resource, object);
       const carriers = profiles.list().filter((profile) => listHeld(profile).includes(reference));
       return [
         ...listUsingInstances(resource, object),
         ...carriers.map((profile) => `profile ${keyOf(profile)}`),
       ];
     },
-    countUsers: (resource, key) => referrers.of(referenceTo(resource, { name: key })).size,
+    countUsers: (resource, key) => referrers.of(referenceKeyOf(resource, { name: key })).size,
     keysNamedBy(instance, resource) {
-      const start = referenceTo(resource, { name: '' });
+      const start = referenceKeyOf(resource, { name: '' });
       return listReferences(instance)
         .filter((reference) => reference.startsWith(start))
         .map((reference) => reference.slice(start.length));
@@ -121,7 +121,9 @@ function isNewReplica(instance: Instance | undefined): boolean {
 /** Returns what the object keeps from being deleted. */
 function listHeld(object: KubernetesObject): readonly string[] {
   const found = findReferences(object, ({ deletion }) => deletion === 'block');
-  return [...new Set(found.flatMap(({ targets }) => targets.map((target) => referenceTo(target, target))))];
+  return [
+    ...new Set(found.flatMap(({ targets }) => targets.map((target) => referenceKeyOf(target, target)))),
+  ];
 }
 
 function nameReservation({ network, address }: Reservation): string {

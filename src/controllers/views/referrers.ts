@@ -13,7 +13,7 @@ export interface Referrers {
 }
 
 /** Returns the string that identifies an object in references. */
-export function referenceTo<T extends KubernetesObject>(
+export function referenceKeyOf<T extends KubernetesObject>(
   { kind }: Pick<Resource<T>, 'kind'>,
   { name, namespace }: Pick<ObjectMeta, 'name' | 'namespace'>,
 ): string {
@@ -49,7 +49,8 @@ export function createReferrers(
     profiles.subscribe((change) => {
       const { before, after = before } = change;
       if (after === undefined || !hasSpecChanged(change)) return;
-      for (const key of [...of(referenceTo(profileResource, after.metadata))]) put(key, instances.get(key));
+      for (const key of [...of(referenceKeyOf(profileResource, after.metadata))])
+        put(key, instances.get(key));
     }),
   ];
   return {

@@ -5,7 +5,7 @@ import { OperatorError } from '../../base/operator-error.ts';
 import { requireAddress } from '../../membership/client/address.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { DataDir } from '../../membership/files/data-dir.ts';
-import { writeMember } from '../../membership/files/write-member.ts';
+import { writeMemberFiles } from '../../membership/files/write-member.ts';
 import { createAuthority, signMemberCertificate } from '../../membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../membership/pki/keys.ts';
 import { printProgress } from '../print-progress.ts';
@@ -47,7 +47,7 @@ async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<vo
     ...(poolSource === undefined ? {} : { poolSource }),
     ...(poolSpec === undefined ? {} : { poolSpec }),
   };
-  await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
+  await writeMemberFiles(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
   printProgress(`created cluster ${clusterId} with the member ${name} in ${dataDir.root}`);
   printProgress(`kubectl --kubeconfig ${dataDir.adminKubeconfig} reaches it once it runs`);
 }

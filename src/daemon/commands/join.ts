@@ -10,7 +10,7 @@ import { fetchMemberConfigQuestions } from '../../membership/client/find-reachab
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { removeMember, writeMember } from '../../membership/files/write-member.ts';
+import { removeMemberFiles, writeMemberFiles } from '../../membership/files/write-member.ts';
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
@@ -30,7 +30,7 @@ export async function joinMember(flags: JoinFlags): Promise<void> {
       await join(dataDir, flags, token);
     } catch (error) {
       // The key is kept, because a join whose response was lost can be repeated only with the same key.
-      await removeMember(dataDir);
+      await removeMemberFiles(dataDir);
       throw error;
     }
   });
@@ -67,7 +67,7 @@ async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promi
     await writePeersFile(dataDir.peers, peers);
     const config = { clusterId, id, name, address, ...listenFlagsToConfig(flags) };
     const made = { config, authority, member: { certPem, keyPem } };
-    await writeMember(dataDir, exchange === undefined ? made : { ...made, exchange }, systemClock);
+    await writeMemberFiles(dataDir, exchange === undefined ? made : { ...made, exchange }, systemClock);
     printProgress(`joined cluster ${clusterId} as ${name}`);
   } finally {
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);

@@ -21,7 +21,7 @@ import { enforceSavedNftTables } from '../../hostagent/drift/enforce-saved-nft-t
 import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
-import { createHostPaths, type ResolvePath } from '../../hostagent/host-paths.ts';
+import { createHostPathSymlinkGuard, type ResolvePath } from '../../hostagent/host-paths.ts';
 import { buildHostAgentPaths } from '../../hostagent/host-agent-paths.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import type { Host } from '../../hostagent/host.ts';
@@ -39,7 +39,7 @@ import { createEventRecorder, eventDelayMs, type EventRecorder } from '../../run
 import { createMemberRequester } from '../../subresources/ask-member.ts';
 import { createMemberResources } from '../../subresources/member-resources.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
-import { createUsageReader, recordHistory, type UsageReader } from '../../subresources/read-usage.ts';
+import { createUsageReader, recordUsageHistory, type UsageReader } from '../../subresources/read-usage.ts';
 import { createInstanceSubresources } from '../../subresources/instance-subresources.ts';
 import { createUploads } from '../../hostagent/image/uploads.ts';
 import type { ServingDeps, ForwardingContext } from '../../subresources/forward-request.ts';
@@ -208,12 +208,12 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
             until,
           ),
         (until) => sessionEvents.run(until),
-        (until) => recordHistory(usage, context, until),
+        (until) => recordUsageHistory(usage, context, until),
       ]);
       await held.work;
     },
     git: platform.openGit(broker, buildHostAgentPaths(context.dataDir.root).git),
-    resolvePath: createHostPaths(broker, buildHostAgentPaths(context.dataDir.root).grants).resolve,
+    resolvePath: createHostPathSymlinkGuard(broker, buildHostAgentPaths(context.dataDir.root).grants).resolve,
     runHook: (...asked) => runHook(broker, ...asked),
     async announceShutdown() {
       const { clock, config, logger } = context;

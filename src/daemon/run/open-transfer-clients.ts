@@ -1,5 +1,5 @@
 import { transferUser } from '../../api/link/replica.ts';
-import type { TransferClients } from '../../controllers/transfer/side.ts';
+import type { TransferClients } from '../../controllers/transfer/transfer-endpoint.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';

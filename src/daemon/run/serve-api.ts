@@ -5,7 +5,7 @@ import { createApiServer, type ApiServer } from '../../apiserver/api-server.ts';
 import { createClusterLinkCache } from '../../apiserver/authn/links.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
-import { describeDisk, type DiskReport } from '../../consensus/space/disk-level.ts';
+import { describeFreeSpace, type DiskReport } from '../../consensus/space/disk-level.ts';
 import { createReachabilityRoute } from '../../membership/addresses/reach-route.ts';
 import { createNameResolver } from '../../membership/addresses/resolve-names.ts';
 import { createAuthorityRoutes } from '../../membership/authority/authority-routes.ts';
@@ -138,5 +138,5 @@ export async function serveApi(
 function checkDisk(report: DiskReport): string | undefined {
   return report.level === 'ok'
     ? undefined
-    : `the disk of the database is ${report.level}: ${describeDisk(report)}`;
+    : `the disk of the database is ${report.level}: ${describeFreeSpace(report)}`;
 }

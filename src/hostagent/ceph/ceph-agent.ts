@@ -61,11 +61,11 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
     const mayRestart = async (name: string): Promise<boolean> =>
       cluster.status?.restart === name &&
       readState(ceph.tools, signal).then(isSafeToRestartDaemon, () => false);
-    const upkeep = { revision, mayRestart };
-    const ofSeat = await reconcileSeat(pass, upkeep, signal);
+    const update = { revision, mayRestart };
+    const ofSeat = await reconcileSeat(pass, update, signal);
     const wanted = own.filter((disk) => !released.includes(disk));
     const isFounded = cluster.status?.founded === true;
-    const { daemons, disks } = await reconcileDisks(isFounded ? wanted : [], upkeep, signal);
+    const { daemons, disks } = await reconcileDisks(isFounded ? wanted : [], update, signal);
     report.disks.push(...disks);
     if (ofSeat.length + daemons.length > 0) report.daemons = [...ofSeat, ...daemons];
   }
@@ -131,7 +131,7 @@ async function fetchKeys({ clusterApi }: Pass, signal: AbortSignal): Promise<Cep
 
 async function reconcileSeat(
   { ceph, cluster, memberName, report }: Pass,
-  upkeep: DaemonRevision,
+  update: DaemonRevision,
   signal: AbortSignal,
 ) {
   const { monitors = [], founded = false, report: seen } = cluster.status ?? {};
@@ -159,7 +159,7 @@ async function reconcileSeat(
       signal.throwIfAborted();
       return { name: `${daemon.kind}.${daemon.id}`, state: 'Failed', message: describeError(error) } as const;
     };
-    states.push(await ceph.daemons.keep(daemon, upkeep, signal).catch(failed));
+    states.push(await ceph.daemons.keep(daemon, update, signal).catch(failed));
   }
   report.monitor = await ceph.findMonitor();
   return states;

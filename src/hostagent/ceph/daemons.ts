@@ -43,10 +43,10 @@ export class Daemons {
     this.#tools = tools;
   }
 
-  async keep(daemon: Daemon, upkeep: DaemonRevision, signal: AbortSignal): Promise<MemberStatusCephDaemon> {
+  async keep(daemon: Daemon, update: DaemonRevision, signal: AbortSignal): Promise<MemberStatusCephDaemon> {
     const name = `${daemon.kind}.${daemon.id}`;
     const program = await findProgram(`ceph-${daemon.kind}`);
-    const wanted = JSON.stringify([program, upkeep.revision]);
+    const wanted = JSON.stringify([program, update.revision]);
     const ageMs = this.#tools.clock.monotonicMs() - (this.#startedMs.get(name) ?? -Infinity);
     const running = await findService(this.#serviceOf(name));
     if (running === undefined && ageMs < shortLifeMs)
@@ -56,7 +56,7 @@ export class Daemons {
       this.#failures.delete(name);
       await this.#rotateLog(name, running.pid);
       if ((await readText(this.#fileOf(name, 'started'))) === wanted) return { name, state: 'Running' };
-      if (!(await upkeep.mayRestart(name))) return { name, state: 'Outdated' };
+      if (!(await update.mayRestart(name))) return { name, state: 'Outdated' };
       await stopService(this.#serviceOf(name), this.#tools.clock, signal);
     }
     await daemon.prepare?.();

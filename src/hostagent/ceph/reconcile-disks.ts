@@ -36,7 +36,7 @@ export function createDiskReconciler(ceph: CephHost) {
   async function reconcileOne(
     uid: string,
     disk: CephDisk | undefined,
-    upkeep: DaemonRevision,
+    update: DaemonRevision,
     signal: AbortSignal,
   ) {
     const daemon = await describeOsd(tools, uid, signal);
@@ -47,20 +47,20 @@ export function createDiskReconciler(ceph: CephHost) {
       if (verdict === 'purged') await eraseOsd(tools, uid, signal);
       return undefined;
     }
-    if (daemon !== undefined) return ceph.daemons.keep(daemon, upkeep, signal);
+    if (daemon !== undefined) return ceph.daemons.keep(daemon, update, signal);
     if (disk === undefined || isDeleted) return undefined;
     await prepareOsd(tools, disk, signal);
-    return reconcileOne(uid, disk, upkeep, signal);
+    return reconcileOne(uid, disk, update, signal);
   }
 
-  return async (disks: readonly CephDisk[], upkeep: DaemonRevision, signal: AbortSignal): Promise<Told> => {
+  return async (disks: readonly CephDisk[], update: DaemonRevision, signal: AbortSignal): Promise<Told> => {
     const told: Told = { daemons: [], disks: [] };
     const byUid = new Map(disks.map((disk) => [uidOf(disk), disk]));
     // The disks are handled sequentially, because two objects may name the same disk.
     for (const uid of new Set([...(await ceph.listOsds()), ...byUid.keys()])) {
       try {
         if ((failures.get(uid)?.untilMs ?? 0) <= tools.clock.monotonicMs()) {
-          const daemon = await reconcileOne(uid, byUid.get(uid), upkeep, signal);
+          const daemon = await reconcileOne(uid, byUid.get(uid), update, signal);
           if (daemon !== undefined) told.daemons.push(daemon);
           failures.delete(uid);
         }

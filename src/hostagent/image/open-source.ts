@@ -9,7 +9,7 @@ import type { ImageSource, OpenImageSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
 import { openRegistrySource, type Registries } from './oci/registry-source.ts';
 import { download, fetchFileVersionTag, type WantedFile } from './remote/download.ts';
-import { findFile, listRemoteImages } from './remote/list-remote-images.ts';
+import { resolveRemoteFilePath, listRemoteImages } from './remote/list-remote-images.ts';
 import type { HttpClientDeps } from './remote/open-url.ts';
 import {
   chooseImage,
@@ -114,7 +114,7 @@ async function findInRemote(
   if (image === undefined)
     throw describeMissing(wanted, await list(false, type === 'container' ? 'virtual-machine' : 'container'));
   const files = image.files.map(({ path, sizeBytes }) => ({
-    url: findFile(remote, path),
+    url: resolveRemoteFilePath(remote, path),
     sizeBytes,
     maxBytes,
   }));

@@ -47,13 +47,13 @@ export async function reportImageStatus(
     return reportMemberStatusEntry(deps, resource, stored, part, signal);
   const draft = withMemberStatusEntries(structuredClone(stored), new Map([[deps.memberName, part]]));
   const status = (draft.status ??= {});
-  if (isFirst) Object.assign(status, describeContent(image));
+  if (isFirst) Object.assign(status, buildImageContentStatus(image));
   if (imported !== undefined) setAgentCondition(draft, status, 'Imported', imported, deps.clock.now());
   return commitDraft(deps, resource, stored, draft, signal);
 }
 
 /** Sets every field, even to undefined, so that no value of an earlier version remains. */
-export function describeContent(image: StoredImage): ImageStatus {
+export function buildImageContentStatus(image: StoredImage): ImageStatus {
   const { digest, sizeBytes, metadataBytes, architecture, createdAt, properties } = image;
   const templates = image.templates?.map(({ path }) => path);
   return { digest, sizeBytes, metadataBytes, architecture, createdAt, properties, templates };

@@ -21,7 +21,7 @@ import {
 } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { PermanentFailure } from './rejected-sources.ts';
-import { describeContent } from './report-image.ts';
+import { buildImageContentStatus } from './report-image.ts';
 
 export interface UpdateDeps extends ImportDeps {
   /** 0 disables automatic updates. */
@@ -134,7 +134,7 @@ async function report(
       refreshed: spec.refresh,
       updateRejected,
       // The other members have the old version. They fetch the new one from here, and then add their entries again.
-      ...(newer && { ...describeContent(newer), members: [{ name: memberName, state: 'Ready' }] }),
+      ...(newer && { ...buildImageContentStatus(newer), members: [{ name: memberName, state: 'Ready' }] }),
     };
     setAgentCondition(draft, draft.status, 'UpToDate', conditionText, clock.now());
     await commitDraft(deps, resource, current, draft, signal);

@@ -14,7 +14,7 @@ import type { AgentTools } from '../agent-tools.ts';
 import type { EnforcedHostState } from '../drift/enforced-host-state.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { HealthMonitor } from './health/health-monitor.ts';
-import type { InputSources } from './inputs/input-sources.ts';
+import type { SecretAndConfigMapWatches } from './inputs/input-sources.ts';
 import type { InstanceDisks } from './disk/instance-disks.ts';
 import type { InstanceRecords } from './instance-records.ts';
 import type { ConnectionDrainer } from './drain/drains.ts';
@@ -48,7 +48,7 @@ export interface InstanceInformers {
 interface InstanceTools extends AgentTools {
   readonly driver: InstanceDriver;
   readonly disks: InstanceDisks;
-  readonly inputSources: InputSources;
+  readonly inputSources: SecretAndConfigMapWatches;
   readonly records: InstanceRecords;
   /** Undefined where instances are simulated. */
   readonly kept: EnforcedHostState | undefined;

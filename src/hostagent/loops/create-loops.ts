@@ -18,7 +18,7 @@ import { readHostFacts } from '../member/host-facts.ts';
 import { createMemberAgent } from '../member/member-agent.ts';
 import type { Jobs } from '../jobs.ts';
 import { changeAffectsMember } from '../member-part-agent.ts';
-import { followPolicies } from '../network/follow-policies.ts';
+import { networkKeysForPolicyChanges } from '../network/follow-policies.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createStandbyBases } from '../standby/standby-bases.ts';
 import type { StandbyRecord } from '../standby/standby-records.ts';
@@ -195,7 +195,7 @@ export function createLoops(
         networkKeys,
         relatedKeys(informers.clusters, (change) => (hasEncryptionChanged(change) ? listTunnelled() : [])),
         watchNicNetworks(informers, deps),
-        followPolicies(informers, host.networks.bridge, clock),
+        networkKeysForPolicyChanges(informers, host.networks.bridge, clock),
       ),
     },
     ovn: createOvnLoop(deps, informers, ofNetworks),

@@ -1,6 +1,6 @@
 import { createWorkQueue, type WorkQueue } from '../../runtime/work-queue.ts';
 import type { Reconcile } from '../agent-tools.ts';
-import type { InputSources } from '../instance/inputs/input-sources.ts';
+import type { SecretAndConfigMapWatches } from '../instance/inputs/input-sources.ts';
 import type { IncomingMoveJobs } from '../move/arrivals.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { Trash } from '../trash/trash.ts';
@@ -8,7 +8,7 @@ import type { Trash } from '../trash/trash.ts';
 export type LoopDeps = HostAgentDeps & {
   readonly arrivals: IncomingMoveJobs;
   readonly trash: Trash;
-  readonly inputSources: InputSources;
+  readonly inputSources: SecretAndConfigMapWatches;
   /** The jobs that fetch standby copies. They have their own queue, so that no move waits behind them. */
   readonly fetches: IncomingMoveJobs;
 };

@@ -11,7 +11,7 @@ import { createChangePredicate } from '../../runtime/what-changed.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { buildNetworkSpec } from '../network/build-network-spec.ts';
-import { explainTunnel, probeTunnel } from '../network/probe-tunnel.ts';
+import { explainTunnelFailure, probeTunnel } from '../network/probe-tunnel.ts';
 import { geneveOptionBytes, probeBridge } from '../ovn/probe-bridge.ts';
 import { queueOf } from './loop.ts';
 
@@ -51,7 +51,9 @@ export function createTunnelProbeLoop(
       })),
     );
     const unreachable = results.flatMap(({ member, result }) =>
-      result === 'blocked' || result === 'tooLarge' ? { member, message: explainTunnel(result, spec) } : [],
+      result === 'blocked' || result === 'tooLarge'
+        ? { member, message: explainTunnelFailure(result, spec) }
+        : [],
     );
     return {
       unreachable: unreachable.length === 0 ? undefined : unreachable,

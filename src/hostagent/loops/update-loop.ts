@@ -4,7 +4,7 @@ import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentInformers } from '../informers.ts';
 import { createRecordStore } from '../record-store.ts';
 import { findRebootReason } from '../update/find-reboot-reason.ts';
-import { createHostSystem } from '../update/host-system.ts';
+import { createPackageAndPowerControl } from '../update/host-system.ts';
 import { createUpdateAgent } from '../update/update-agent.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 
@@ -15,7 +15,7 @@ export function createUpdateLoop(deps: LoopDeps, { members }: AgentInformers) {
     members,
     findRebootReason,
     records: createRecordStore(join(places.records, 'updates')),
-    system: createHostSystem(commands),
+    system: createPackageAndPowerControl(commands),
   });
   return { queue: queueOf(deps, 'update', 1, reconcile), keys: ownKeys(members, hasSpecChanged) };
 }

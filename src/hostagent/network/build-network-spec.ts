@@ -5,7 +5,7 @@ import { findWireGuardPort } from '../../api/network/encryption.ts';
 import { hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
 import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
-import { networkHwaddr, networkInterfaceName, networkLabel } from './names.ts';
+import { gatewayHwaddr, networkInterfaceName, networkLabel } from './names.ts';
 import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
 import { listRawLines } from '../../api/instance/raw-lines.ts';
 
@@ -28,7 +28,7 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
     name,
     uid,
     interface: networkLabel(name, network.spec.type),
-    hwaddr: node?.hwaddr ?? bridge.hwaddr ?? networkHwaddr(uid),
+    hwaddr: node?.hwaddr ?? bridge.hwaddr ?? gatewayHwaddr(uid),
     mtu: bridge.mtu,
     dns: { domain: dns.domain, hasNames: dns.mode !== 'none', search: dns.search },
     ...(parent === undefined ? {} : { parent }),

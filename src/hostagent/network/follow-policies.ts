@@ -25,7 +25,7 @@ import type { NicOwner } from './policies.ts';
 const quietMs = 50;
 
 /** Emits the keys of only those bridges whose rules on this member may change, because a reconcile runs several programs. */
-export function followPolicies(
+export function networkKeysForPolicyChanges(
   informers: AgentInformers,
   driver: Pick<NetworkDriver, 'listNics'>,
   clock: Clock,

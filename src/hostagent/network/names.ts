@@ -22,7 +22,7 @@ export function networkLabel(name: string, type: NetworkSpec['type']): string {
 }
 
 /** Returns the gateway's MAC address. It is the same on every member, so that it does not change when an instance moves. */
-export function networkHwaddr(uid: string): string {
+export function gatewayHwaddr(uid: string): string {
   const [a, b, c] = sha256Hex(`${uid}\nbridge`).match(/../g) ?? [];
   return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;
 }

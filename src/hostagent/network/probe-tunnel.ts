@@ -70,7 +70,7 @@ async function send(clock: Clock, address: string, bytes: number, signal: AbortS
 }
 
 /** Returns the likely cause and its remedy. */
-export function explainTunnel(result: 'blocked' | 'tooLarge', { mtu, tunnel }: NetworkSpec): string {
+export function explainTunnelFailure(result: 'blocked' | 'tooLarge', { mtu, tunnel }: NetworkSpec): string {
   if (result === 'tooLarge')
     return `packets of ${mtu} bytes are lost, and small ones pass; lower spec.bridge.mtu, or raise the MTU between the hosts`;
   const own = tunnel?.protocol === 'gre' ? 'GRE (IP protocol 47)' : `UDP port ${tunnel?.port ?? genevePort}`;

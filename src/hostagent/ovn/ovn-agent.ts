@@ -4,7 +4,7 @@ import type { Member, MemberStatusOvn } from '../../api/generated/member.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
-import { isOvn, listRemotes, ovnClientSecret, parseClientSecret } from '../../api/network/ovn.ts';
+import { isOvn, listDatabaseEndpoints, ovnClientSecret, parseClientSecret } from '../../api/network/ovn.ts';
 import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -89,7 +89,7 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
   const isManaged = cluster.spec?.ovn === undefined;
   if (isManaged && (await findProgram('ovn-northd')) !== undefined) report.databaseAddress = address;
   const tls = await (isManaged ? findOwnTls(pass) : findGivenTls(pass, signal));
-  const southbound = listRemotes(cluster, 'southbound');
+  const southbound = listDatabaseEndpoints(cluster, 'southbound');
   const { id, databases = [], retired = [], tunnelAddresses = [] } = cluster.status?.ovn ?? {};
   if (isManaged && (tls === undefined || id === undefined || southbound.length === 0)) {
     if (ovn.state.kind !== 'up') ovn.state = { kind: 'waiting', message: 'waiting for the OVN databases' };
@@ -124,7 +124,8 @@ async function findGivenTls(
   { cluster, clusterApi, ovn }: Pass,
   signal: AbortSignal,
 ): Promise<TlsFiles | undefined> {
-  if (!listRemotes(cluster, 'southbound').some((remote) => remote.startsWith('ssl:'))) return undefined;
+  if (!listDatabaseEndpoints(cluster, 'southbound').some((remote) => remote.startsWith('ssl:')))
+    return undefined;
   const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name: ovnClientSecret }, signal);
   return ensureTlsFiles(ovn.tools.directory, parseClientSecret(secret?.data));
 }

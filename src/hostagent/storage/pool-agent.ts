@@ -21,7 +21,7 @@ import { explainMissingPool, listVolumesWithData, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { findPoolRole, deletionAwaitsOtherMembers } from './shared/pool-role.ts';
 import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
-import type { HostPaths } from '../host-paths.ts';
+import type { HostPathSymlinkGuard } from '../host-paths.ts';
 import { requireSymlinkSafeSource, isPoolSourceSafeToModify } from './require-symlink-safe-source.ts';
 import { computeTrashBytesToFree } from './shortage.ts';
 
@@ -41,7 +41,7 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly records: RecordStore<PoolRecord>;
   readonly pools: Informer<StoragePool>;
   /** Absent where storage is simulated. */
-  readonly paths?: HostPaths | undefined;
+  readonly paths?: HostPathSymlinkGuard | undefined;
   /** The location of pools without a source. */
   readonly defaultDirectory: string;
   /** The managed Ceph cluster. */

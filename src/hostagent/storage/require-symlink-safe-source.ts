@@ -1,12 +1,12 @@
 import { isHostError } from '../exec/host-error.ts';
-import type { HostPaths } from '../host-paths.ts';
+import type { HostPathSymlinkGuard } from '../host-paths.ts';
 import type { LocatedPool } from './locate-pool.ts';
 import { volumesOf } from './pool-files.ts';
 import { classifyPoolSource } from './backing-store.ts';
 
 /** Throws if an instance may have put a symlink into the pool's path, or could put one into the path of a new pool. */
 export async function requireSymlinkSafeSource(
-  paths: HostPaths | undefined,
+  paths: HostPathSymlinkGuard | undefined,
   { driver, pool }: LocatedPool,
   isNew: boolean,
   signal: AbortSignal,
@@ -24,7 +24,7 @@ export async function requireSymlinkSafeSource(
 
 /** False for a new pool whose path `requireSymlinkSafeSource` rejects. Deleting it or changing its source must not follow that path. */
 export async function isPoolSourceSafeToModify(
-  paths: HostPaths | undefined,
+  paths: HostPathSymlinkGuard | undefined,
   located: LocatedPool,
   { isBeingMade }: { readonly isBeingMade?: true },
   signal: AbortSignal,

@@ -5,7 +5,7 @@ import { readText } from '../exec/read-text.ts';
 import type { UpdateRun } from './plan-update.ts';
 
 /** This host's package manager and power control. No command comes from the API. */
-export interface HostSystem {
+export interface PackageAndPowerControl {
   /** Whether this process is the packaged service. The other methods are called only if it is. */
   isPackagedService(signal: AbortSignal): Promise<boolean>;
   readBootId(): Promise<string>;
@@ -20,7 +20,7 @@ const apt =
 // "upgrade" removes no package, and with this flag still installs new kernels. dpkg first finishes an interrupted run.
 const script = `${apt} update --error-on=any && { dpkg --force-confdef --force-confold --configure --pending; ${apt} upgrade --with-new-pkgs; }`;
 
-export function createHostSystem(commands: CommandRunner): HostSystem {
+export function createPackageAndPowerControl(commands: CommandRunner): PackageAndPowerControl {
   const run = (signal: AbortSignal, program: string, ...args: readonly string[]) =>
     commands.run({ program, args }, signal);
   const show = async (name: string, property: string, signal: AbortSignal) =>

@@ -6,14 +6,14 @@ import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import type { RecordStore } from '../record-store.ts';
-import type { HostSystem } from './host-system.ts';
+import type { PackageAndPowerControl } from './host-system.ts';
 import { planUpdate, type UpdateRecord } from './plan-update.ts';
 import { readUpgradeInputs } from '../../runtime/read-upgrade-inputs.ts';
 
 export interface UpdateAgentDeps extends AgentTools {
   readonly members: Pick<Informer<Member>, 'get'>;
   readonly records: RecordStore<UpdateRecord>;
-  readonly system: HostSystem;
+  readonly system: PackageAndPowerControl;
   readonly findRebootReason: () => Promise<string | undefined>;
 }
 

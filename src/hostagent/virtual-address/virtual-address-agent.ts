@@ -56,7 +56,7 @@ async function keep(
     return { status: 'False', reason: 'KeepalivedMissing', message };
   }
   const links = await driver.listLinks(signal);
-  const choice = chooseLink(address, desired.interface, links);
+  const choice = chooseInterface(address, desired.interface, links);
   if ('problem' in choice) {
     await driver.remove(signal);
     return {
@@ -111,7 +111,7 @@ async function report(
 }
 
 /** Returns the interface for the address: the one that is named, or one that has another address in the same subnet. */
-export function chooseLink(
+export function chooseInterface(
   address: string,
   wanted: string | undefined,
   links: readonly HostLink[],

@@ -19,7 +19,7 @@ import type { Call } from '../call.ts';
 import { resourcesOf } from '../instances/follow.ts';
 import { requireHostAccessGranted } from '../instances/grants.ts';
 import { readRelatedObjects } from '../instances/read-related-objects.ts';
-import { formatJson, type Reply } from '../reply.ts';
+import { stringifyWithLxdNames, type Reply } from '../reply.ts';
 import { subresourcePath } from '../streams/subresource.ts';
 import { rsyncTransport, type OfferedSnapshot } from './messages.ts';
 import { requireCopyable, startMigration } from './peer.ts';
@@ -63,7 +63,7 @@ export async function sendInstance(
 }
 
 function describeSnapshot(view: ReturnType<typeof toLxdSnapshot>): OfferedSnapshot {
-  const shown = JSON.parse(formatJson(view)) as typeof view; // with the names that LXD's clients know
+  const shown = JSON.parse(stringifyWithLxdNames(view)) as typeof view; // with the names that LXD's clients know
   const toPairs = (values: LxdConfigMap) => Object.entries(values).map(([key, value]) => ({ key, value }));
   const toSeconds = (time: string): number => Math.floor(Math.max(0, Date.parse(time)) / 1_000);
   return {

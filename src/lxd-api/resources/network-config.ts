@@ -7,7 +7,7 @@ import { networkACLs } from '../../api/generated/resources.ts';
 import { defaultNamespace, systemNamespace } from '../../api/names.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
-import { formatSetting, networkRules, withSettings } from '../../lxd/network-settings.ts';
+import { formatSetting, networkRules, withLxdConfigKeys } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { annotateVerbatimConfig, toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import type { Call } from '../call.ts';
@@ -146,7 +146,7 @@ function setOwn(
   const changed = memberKeys.filter((key) => before[key] !== after[key]);
   return changed.length === 0
     ? spec
-    : withSettings(spec, new Map(changed.map((key) => [key, after[key]])), member);
+    : withLxdConfigKeys(spec, new Map(changed.map((key) => [key, after[key]])), member);
 }
 
 function refuseMusterKeys(config: LxdConfigMap): void {

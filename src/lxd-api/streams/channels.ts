@@ -3,7 +3,7 @@ import { finished } from 'node:stream/promises';
 import { WebSocket } from 'ws';
 import { asObject, parseJson } from '../../base/json-object.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
-import type { RemoteProgram } from '../../runtime/run-remote.ts';
+import type { RemoteProgram } from '../../runtime/exec-in-instance.ts';
 import type { Call } from '../call.ts';
 import { openSession } from './subresource.ts';
 import { Websockets } from './websockets.ts';

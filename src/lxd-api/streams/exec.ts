@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { isApiError } from '../../api/api-error.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
-import type { RemoteStreams } from '../../runtime/run-remote.ts';
+import type { RemoteStreams } from '../../runtime/exec-in-instance.ts';
 import type { Body } from '../body.ts';
 import type { Call, StartOperationOptions } from '../call.ts';
 import { pathOf } from '../collection.ts';

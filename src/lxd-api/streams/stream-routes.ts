@@ -1,7 +1,7 @@
 import { PassThrough, Writable } from 'node:stream';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
-import type { RemoteProgram } from '../../runtime/run-remote.ts';
+import type { RemoteProgram } from '../../runtime/exec-in-instance.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { getInstance } from '../instances/read-related-objects.ts';

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { runRemote, type RemoteProgram, type RemoteStreams } from '../../runtime/run-remote.ts';
+import { execInInstance, type RemoteProgram, type RemoteStreams } from '../../runtime/exec-in-instance.ts';
 import type { Call } from '../call.ts';
 import { getInstance } from '../instances/read-related-objects.ts';
 import { LxdError } from '../reply.ts';
@@ -30,7 +30,7 @@ export function openSession(
   streams: RemoteStreams,
 ): Promise<RemoteProgram> {
   // The in-process connection has no TLS.
-  return runRemote({ ...endpoint, server: endpoint.server.replace(/^https/, 'http') }, path, streams);
+  return execInInstance({ ...endpoint, server: endpoint.server.replace(/^https/, 'http') }, path, streams);
 }
 
 /** LXD's clients send `X-LXD-NAME`, and Incus' send `X-Incus-NAME`. */

@@ -9,7 +9,12 @@ import { integer, text } from '../key-tables.ts';
 import type { LxdConfigMap } from '../lxd-objects.ts';
 import { proxyKeys, translateProxyKeys } from '../proxy-keys.ts';
 import { patchSpec, type ConfigRules } from '../translate-config.ts';
-import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import {
+  commonReadOnlyFields,
+  translateDescriptionAndConfig,
+  type LxdForm,
+  type TranslationContext,
+} from './lxd-form.ts';
 import { sanitizeName } from './site-naming.ts';
 
 const free = /^user\../;
@@ -23,7 +28,12 @@ export const clusterForm: LxdForm<ClusterSpec> = {
     const shared = Object.entries(config).filter(
       ([key, value]) => !proxyKeys.has(key) && !isUnchanged(key, value, site),
     );
-    const spec = translateCommon(settingRules, { config: Object.fromEntries(shared) }, stored, site);
+    const spec = translateDescriptionAndConfig(
+      settingRules,
+      { config: Object.fromEntries(shared) },
+      stored,
+      site,
+    );
     return patchSpec(spec, {
       proxy: withKeyErrorPath(['config'], () => translateProxy(config, stored.proxy ?? {})),
     });
@@ -77,7 +87,7 @@ export const memberForm: LxdForm<MemberSpec> = {
   translate(body, stored, site) {
     // The cluster assigns the database roles itself.
     const roles = (body.roles ?? []).filter((role) => !/^database(-|$)/.test(role));
-    return patchSpec(translateCommon(memberRules, body, stored, site), {
+    return patchSpec(translateDescriptionAndConfig(memberRules, body, stored, site), {
       roles: roles.length === 0 ? undefined : roles,
       failureDomain: body.failure_domain,
       groups: body.groups?.map((name) => sanitizeName('group', name, site.note)) ?? stored.groups,
@@ -95,7 +105,7 @@ export const groupForm: LxdForm<ClusterGroupSpec> = {
         ['members'],
         'members are stored in each Member: change them with "muster cluster group add" and "remove"',
       );
-    return translateCommon({ owner: 'a cluster group', keys: {} }, body, stored, site);
+    return translateDescriptionAndConfig({ owner: 'a cluster group', keys: {} }, body, stored, site);
   },
 };
 
@@ -105,7 +115,10 @@ export const linkForm: LxdForm<ClusterLinkSpec> = {
   fields: ['config', 'description', 'type'],
   readOnly: commonReadOnlyFields,
   translate: ({ type, ...body }, stored, site) =>
-    patchSpec(translateCommon(linkRules, body, stored, site), type === undefined ? {} : { type }),
+    patchSpec(
+      translateDescriptionAndConfig(linkRules, body, stored, site),
+      type === undefined ? {} : { type },
+    ),
 };
 
 export const replicatorRules: ConfigRules = {
@@ -125,5 +138,5 @@ export const replicatorForm: LxdForm<ReplicatorSpec> = {
   fields: ['config', 'description'],
   readOnly: [...commonReadOnlyFields, 'last_run_at', 'last_run_status'],
   rules: replicatorRules,
-  translate: (body, stored, site) => translateCommon(replicatorRules, body, stored, site),
+  translate: (body, stored, site) => translateDescriptionAndConfig(replicatorRules, body, stored, site),
 };

@@ -8,7 +8,7 @@ import { patchSpec, type ConfigRules } from '../translate-config.ts';
 import { describeOmittedKeys, isLxdGeneratedDrive, readDevice } from '../translate-devices.ts';
 import {
   commonReadOnlyFields,
-  translateCommon,
+  translateDescriptionAndConfig,
   type LxdBody,
   type LxdForm,
   type TranslationContext,
@@ -62,7 +62,7 @@ function translateLayer<Spec extends ProfileSpec>(
   stored: Spec,
   site: TranslationContext,
 ): Spec {
-  const { devices: before = {}, ...spec } = translateCommon(rules, body, stored, site);
+  const { devices: before = {}, ...spec } = translateDescriptionAndConfig(rules, body, stored, site);
   const devices = Object.entries(body.devices ?? {}).flatMap(([name, given]) => {
     if (!isLxdGeneratedDrive(given))
       return [

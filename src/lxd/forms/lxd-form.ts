@@ -77,7 +77,7 @@ function readField(fields: MapFieldReader, name: keyof LxdBody): unknown {
 }
 
 /** Translates `description` and `config`, which all kinds have. */
-export function translateCommon<Spec extends object>(
+export function translateDescriptionAndConfig<Spec extends object>(
   rules: ConfigRules,
   { config = {}, description }: LxdBody,
   stored: Spec,

@@ -6,9 +6,14 @@ import { readAclRule, withoutEmptyFields } from '../acl-rule.ts';
 import { withKeyErrorPath, KeyError } from '../key-error.ts';
 import { findRule } from '../key-tables.ts';
 import type { LxdConfigMap } from '../lxd-objects.ts';
-import { userKeyRules, networkRules, withSettings } from '../network-settings.ts';
+import { userKeyRules, networkRules, withLxdConfigKeys } from '../network-settings.ts';
 import { patchSpec } from '../translate-config.ts';
-import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import {
+  commonReadOnlyFields,
+  translateDescriptionAndConfig,
+  type LxdForm,
+  type TranslationContext,
+} from './lxd-form.ts';
 import { sanitizeName } from './site-naming.ts';
 
 type Spec = Network['spec'];
@@ -24,11 +29,13 @@ export const networkForm: LxdForm<Spec> = {
     });
     const own = entries.filter(([key]) => findRule(networkRules.keys, key)?.path[0] === 'member');
     const shared = Object.fromEntries(entries.filter((entry) => !own.includes(entry)));
-    const spec = translateCommon(networkRules, { config: shared, description }, stored, site);
+    const spec = translateDescriptionAndConfig(networkRules, { config: shared, description }, stored, site);
     // Without a member, this sets the default `parent`, and refuses the other member-specific keys.
     const given = new Map(own.filter(([, value]) => value !== ''));
     const whole =
-      given.size === 0 ? spec : withKeyErrorPath(['config'], () => withSettings(spec, given, site.member));
+      given.size === 0
+        ? spec
+        : withKeyErrorPath(['config'], () => withLxdConfigKeys(spec, given, site.member));
     return patchSpec(whole, { type: type ?? stored.type });
   },
 };
@@ -79,7 +86,7 @@ export const aclForm: LxdForm<NetworkACLSpec> = {
   readOnly: commonReadOnlyFields,
   rules: userKeyRules,
   translate: (body, stored, site) =>
-    patchSpec(translateCommon(userKeyRules, body, stored, site), {
+    patchSpec(translateDescriptionAndConfig(userKeyRules, body, stored, site), {
       egress: { rules: translateRules('egress', body.egress ?? []) },
       ingress: { rules: translateRules('ingress', body.ingress ?? []) },
     }),
@@ -107,5 +114,5 @@ export const addressSetForm: LxdForm<NetworkAddressSet['spec']> = {
   fields: ['addresses', 'config', 'description'],
   readOnly: commonReadOnlyFields,
   translate: (body, stored, site) =>
-    patchSpec(translateCommon(noKeys, body, stored, site), { addresses: body.addresses }),
+    patchSpec(translateDescriptionAndConfig(noKeys, body, stored, site), { addresses: body.addresses }),
 };

@@ -6,7 +6,12 @@ import type { LxdConfigMap } from '../lxd-objects.ts';
 import { readPoolSettings } from '../pool-settings.ts';
 import { patchSpec } from '../translate-config.ts';
 import { volumeRules } from '../volume-settings.ts';
-import { commonReadOnlyFields, translateCommon, type LxdForm, type TranslationContext } from './lxd-form.ts';
+import {
+  commonReadOnlyFields,
+  translateDescriptionAndConfig,
+  type LxdForm,
+  type TranslationContext,
+} from './lxd-form.ts';
 import { sanitizeName } from './site-naming.ts';
 
 /** For each shared driver: the setting that LXD's `source` is an alias for. */
@@ -86,7 +91,7 @@ export const volumeForm: LxdForm<StorageVolume['spec']> = {
   translate(body, stored, site) {
     const { type = 'custom', pool, content_type: contentType } = body;
     if (type !== 'custom') throw new KeyError(['type'], `type must be custom, not "${type}"`);
-    return patchSpec(translateCommon(volumeRules, body, stored, site), {
+    return patchSpec(translateDescriptionAndConfig(volumeRules, body, stored, site), {
       ...(pool !== undefined && { pool: sanitizeName('pool', pool, site.note) }),
       ...(contentType !== undefined &&
         contentType !== (stored.contentType ?? 'filesystem') && { contentType }),

@@ -5,9 +5,9 @@ import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { describeRefusal } from '../describe-refusal.ts';
-import { explainRefusal } from '../explain-keys.ts';
+import { explainUnknownFieldError } from '../explain-keys.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
-import type { FindOwner } from './find-owner.ts';
+import type { FindOtherManagingSource } from './find-owner.ts';
 import type { PlannedObject } from './plan-commit.ts';
 import { isUnchangedIgnoringStatus, type ObjectWatches } from './watch-objects.ts';
 
@@ -22,7 +22,7 @@ export interface CachedApplyResult {
 export interface ApplyDeps {
   /** Authenticates as the repository's ServiceAccount. */
   readonly accountApi: ClusterApi;
-  readonly findOwner: FindOwner;
+  readonly findOwner: FindOtherManagingSource;
   readonly watches: Pick<ObjectWatches, 'get'>;
   /** The cached results, by object key. */
   readonly findings: Map<string, CachedApplyResult>;
@@ -116,7 +116,7 @@ export function toProblem(
 ): Diagnostic {
   signal.throwIfAborted();
   if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
-  const explained = explainRefusal({ object, unknownKeys }, error);
+  const explained = explainUnknownFieldError({ object, unknownKeys }, error);
   if (explained !== undefined) return explained;
   return { ...place, problem: describeRefusal(object, error) };
 }

@@ -8,7 +8,7 @@ import { sourceOf } from '../prune-objects.ts';
 import { inventoryIdOf } from './stored-commit.ts';
 
 /** Returns a display name of the other source that manages the object, or undefined if it may be taken over. */
-export type FindOwner = (
+export type FindOtherManagingSource = (
   live: KubernetesObject | undefined,
   signal: AbortSignal,
 ) => Promise<string | undefined>;
@@ -20,7 +20,10 @@ const seeds = 'default';
  * Two sources that revert one object would fight forever, so the first one keeps it. Caches its reads, so use it for one
  * pass.
  */
-export function createOwnerFinder(clusterApi: Pick<ClusterReader, 'get'>, own: string): FindOwner {
+export function createOwnerFinder(
+  clusterApi: Pick<ClusterReader, 'get'>,
+  own: string,
+): FindOtherManagingSource {
   const claims = new Map<string, ReadonlySet<string>>();
   return async (live, signal) => {
     const source = sourceOf(live);

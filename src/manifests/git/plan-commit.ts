@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
-import { buildDesired } from '../apply-manifest.ts';
+import { buildDesiredObject } from '../apply-manifest.ts';
 import type { Inventory } from '../inventory.ts';
 import { listKindsOfCrd, type KindResolver } from '../kinds.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
@@ -81,7 +81,11 @@ export function planCommit(
 
 function stamp(repository: Named, { object, file }: DesiredObject): KubernetesObject {
   const origin = `${sourceAnnotationPrefixOf(repository)}/${file}`;
-  const { metadata, ...rest } = buildDesired({ object: withEncodedData(object), origin, policy: 'enforce' });
+  const { metadata, ...rest } = buildDesiredObject({
+    object: withEncodedData(object),
+    origin,
+    policy: 'enforce',
+  });
   const labels = { ...metadata.labels, [gitRepositoryLabel]: repository.metadata.name };
   return { ...rest, metadata: { ...metadata, labels } };
 }

@@ -10,7 +10,7 @@ import type { EventRecorder } from '../../runtime/record-event.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import type { OwnMember } from '../files/member-identity.ts';
 import { type ClockReferences, clockFileOf, recordTime } from './clock-references.ts';
-import { findMajorityOffset, toleranceMs } from './judge-clock.ts';
+import { findMajorityOffset, toleranceMs } from './evaluate-clock.ts';
 import type { MemberClock } from './member-clock.ts';
 
 export interface CheckClockDeps extends OwnMember {

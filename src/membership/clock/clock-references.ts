@@ -6,7 +6,7 @@ import { asObject, parseJson } from '../../base/json-object.ts';
 import type { DataDir } from '../files/data-dir.ts';
 import type { MemberIdentity } from '../files/member-identity.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { type ClockRecord, estimateTimeAtStartup } from './judge-clock.ts';
+import { type ClockRecord, estimateTimeAtStartup } from './evaluate-clock.ts';
 import { MemberClock } from './member-clock.ts';
 
 /** What a member compares its host's clock with. The simulation in `test/histories` replaces them. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { toleranceMs } from './judge-clock.ts';
+import { toleranceMs } from './evaluate-clock.ts';
 
 /**
  * - `trusted`: the host's clock is used.

@@ -35,7 +35,7 @@ interface AdminKubeconfig {
  * Writes a new member's files. The config file marks the directory as a member and is written last, so init and join can be
  * repeated after a crash.
  */
-export async function writeMember(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
+export async function writeMemberFiles(dataDir: DataDir, newMember: NewMember, clock: Clock): Promise<void> {
   const { config, authority, member, exchange } = newMember;
   const trusted =
     exchange === undefined ? [authority.certPem] : createCurrentCaHolder(caStateInRotation(exchange)).trusted;
@@ -57,7 +57,7 @@ export async function writeMember(dataDir: DataDir, newMember: NewMember, clock:
 }
 
 /** Removes the files that a failed init or join wrote. Keeps the member's key, the lock and the user's own files. */
-export async function removeMember(dataDir: DataDir): Promise<void> {
+export async function removeMemberFiles(dataDir: DataDir): Promise<void> {
   const { adminKubeconfig, peers, memberKey } = dataDir;
   const made = [...listMemberFiles(dataDir), adminKubeconfig, peers].filter((file) => file !== memberKey);
   for (const file of made) await rm(file, { force: true });

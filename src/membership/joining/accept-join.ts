@@ -20,7 +20,7 @@ import { parsePublicKey, pinOfKey } from '../pki/keys.ts';
 import { applyMemberConfig, checkMemberConfig, readMemberConfigTargets } from './apply-member-config.ts';
 import { parseJoinRequest, type JoinRequest, type JoinQuestionsResponse } from '../client/join-protocol.ts';
 import type { JoinResponse } from './join-cluster.ts';
-import { listQuestions } from './member-config.ts';
+import { listMemberConfigQuestions } from './member-config.ts';
 import { claimToken, findToken } from './token-claim.ts';
 
 export interface AcceptJoinDeps {
@@ -93,7 +93,10 @@ export async function serveMemberConfigQuestions(
   const { token } = await findToken(deps, { ...request, publicKeySha256 }, signal);
   if (await joinsAsWitness(deps.clusterApi, token, signal)) return { questions: [] };
   return {
-    questions: listQuestions(await readMemberConfigTargets(deps.clusterApi, signal), deps.memberName),
+    questions: listMemberConfigQuestions(
+      await readMemberConfigTargets(deps.clusterApi, signal),
+      deps.memberName,
+    ),
   };
 }
 

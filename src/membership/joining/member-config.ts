@@ -22,7 +22,7 @@ const networkKeys: ReadonlyMap<string, (member: NetworkMember) => string | undef
 ]);
 
 /** Returns the settings that a joining host may choose, each with the value that the responding member uses. */
-export function listQuestions(
+export function listMemberConfigQuestions(
   { pools, networks }: MemberConfigTargets,
   member: string,
 ): readonly MemberConfigQuestion[] {

@@ -14,7 +14,7 @@ import type { LinkReconcileContext } from './link-reconcile-context.ts';
 import { linkPath } from './link-protocol.ts';
 
 /** Probes all members of the other cluster in parallel, and updates the stored addresses from their responses. */
-export async function probePeer(pass: LinkReconcileContext, peer: LinkPeer): Promise<LinkProbe> {
+export async function probeLinkedCluster(pass: LinkReconcileContext, peer: LinkPeer): Promise<LinkProbe> {
   const { link, clock, signal } = pass;
   const trust = buildPeerLinkTrust(peer, buildLinkContext(pass.record()));
   const probed = await Promise.all(

@@ -20,7 +20,7 @@ import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { publishLinkToken, removeToken, redeemLinkToken } from './exchange-token.ts';
 import { beginLinkReconcile, type LinkReconcileContext } from './link-reconcile-context.ts';
 import { listOwnAddresses } from './link-protocol.ts';
-import { probePeer } from './probe-peer.ts';
+import { probeLinkedCluster } from './probe-peer.ts';
 import { probePublicLink } from './probe-public-link.ts';
 
 export interface LinksDeps {
@@ -116,5 +116,5 @@ async function examine(pass: LinkReconcileContext): Promise<LinkCheckResult> {
   if (link.status?.identityStatus !== 'active') await removeToken(pass);
   return linkTypeOf(link) === 'inbound'
     ? { kind: 'accepted', fingerprint: peer.fingerprint }
-    : probePeer(pass, peer);
+    : probeLinkedCluster(pass, peer);
 }

@@ -32,7 +32,7 @@ import { forecastHealingChanges } from './protection.ts';
 import { forecastUnmetMustSurvive } from './survival.ts';
 import { assumeImported } from './assume-ready.ts';
 import { findHostProblem, findNicProblem, readHostInstanceView } from './host-instance-view.ts';
-import { findInputProblem, readInputs } from './input-effects.ts';
+import { findInputProblem, readSecretAndConfigMapValues } from './input-effects.ts';
 import { isRunning, buildRestartEffect } from './instance-effects.ts';
 
 const instancesPerTurn = 100;
@@ -145,7 +145,9 @@ export class ControllerForecast implements Disposable {
     else scenario.note(instance, { type: 'Create', to, message: `created on ${to}` });
     const host = readHostInstanceView(draft, this.#view);
     const hostProblem =
-      findHostProblem(host) ?? findNicProblem(host) ?? findInputProblem(readInputs(host, this.#view));
+      findHostProblem(host) ??
+      findNicProblem(host) ??
+      findInputProblem(readSecretAndConfigMapValues(host, this.#view));
     if (hostProblem !== undefined) scenario.note(instance, hostProblem);
   }
 

@@ -10,7 +10,7 @@ import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import type { ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { Scenario } from '../scenario.ts';
-import { compareInputs, listNewInputProblems, readInputs } from './input-effects.ts';
+import { compareInputs, listNewInputProblems, readSecretAndConfigMapValues } from './input-effects.ts';
 import { readHostInstanceView, type HostInstanceView } from './host-instance-view.ts';
 import { forecastInstanceChange, listNicOutages } from './instance-effects.ts';
 import type { NicOutage } from './nic-outages.ts';
@@ -49,17 +49,17 @@ function followHost(
   const settings = new Array<KubernetesObject>();
   const sources = new Array<KubernetesObject>();
   const after = readHostInstanceView(instance, trackWritten(scenario, view, settings));
-  const inputs = readInputs(after, trackWritten(scenario, view, sources));
+  const inputs = readSecretAndConfigMapValues(after, trackWritten(scenario, view, sources));
   const isWritten = scenario.isWritten(kinds.instances, instance.metadata);
   if (!isWritten && settings.length + sources.length === 0) return [];
   const before = readHostInstanceView(earlier, scenario.before);
   const listEffects = (resolved: ResolvedInputs): readonly Effect[] => [
-    ...compareInputs(readInputs(after, scenario.before), resolved, after),
-    ...listNewInputProblems(readInputs(before, scenario.before), resolved),
+    ...compareInputs(readSecretAndConfigMapValues(after, scenario.before), resolved, after),
+    ...listNewInputProblems(readSecretAndConfigMapValues(before, scenario.before), resolved),
   ];
   const leadsTo = (effect: Effect, source?: KubernetesObject): boolean =>
-    listEffects(readInputs(after, viewWithOnly(source, scenario.before, view))).some((one) =>
-      isDeepStrictEqual(one, effect),
+    listEffects(readSecretAndConfigMapValues(after, viewWithOnly(source, scenario.before, view))).some(
+      (one) => isDeepStrictEqual(one, effect),
     );
   for (const effect of listEffects(inputs)) {
     // The cause is the changed object that alone would have this effect. There is none if the instance's own spec has

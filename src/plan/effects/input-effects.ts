@@ -2,12 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { configMaps, secrets } from '../../api/builtin.ts';
 import type { Effect } from '../../api/plan.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
-import { resolveInputs, type ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
+import {
+  resolveEnvAndFileInputs,
+  type ResolvedInputs,
+} from '../../hostagent/instance/inputs/resolve-inputs.ts';
 import type { HostInstanceView } from './host-instance-view.ts';
 
 /** Returns the values that the instance gets from the Secrets and ConfigMaps of this view. */
-export function readInputs({ instance, expanded }: HostInstanceView, view: StoreView): ResolvedInputs {
-  return resolveInputs(expanded, ({ kind, name }) => {
+export function readSecretAndConfigMapValues(
+  { instance, expanded }: HostInstanceView,
+  view: StoreView,
+): ResolvedInputs {
+  return resolveEnvAndFileInputs(expanded, ({ kind, name }) => {
     const place = { ...instance.metadata, name };
     return kind === 'Secret' ? view.get(secrets, place) : view.get(configMaps, place);
   });

@@ -8,7 +8,7 @@ import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import type { InstanceReferenceLookup } from '../../hostagent/instance/spec/resolve-instance.ts';
 import { AllocationRegistry } from '../../reconcilers/network/claims.ts';
 import { listDesiredPorts } from '../../reconcilers/network/desired-ports.ts';
-import { allocatePort } from '../../reconcilers/network/port-allocation.ts';
+import { allocateNicAddresses } from '../../reconcilers/network/port-allocation.ts';
 
 /**
  * Returns the instance's ports as the controllers would allocate them in this view. The ports of other instances are not read:
@@ -25,7 +25,7 @@ export function predictNetworkPorts(
     if (stored !== undefined && staysRefused(stored, desired)) return stored;
     const kept = stored?.spec.network === desired.spec.network ? stored.status : undefined;
     const port = { ...desired, status: { ...kept } };
-    const outcome = allocatePort(port, {
+    const outcome = allocateNicAddresses(port, {
       claims: new AllocationRegistry(),
       getNetwork: clusterView.getNetwork,
       listNetworks: () => view.list(networks),

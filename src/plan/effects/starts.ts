@@ -3,7 +3,7 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import { findStartBlocker } from '../../api/instance/start-blocker.ts';
 import type { Scenario } from '../scenario.ts';
 import { findHostProblem, readHostInstanceView } from './host-instance-view.ts';
-import { readInputs } from './input-effects.ts';
+import { readSecretAndConfigMapValues } from './input-effects.ts';
 
 const starting = new Set(['Create', 'Restart', 'Start']);
 
@@ -18,7 +18,10 @@ export function forecastBlockedStarts(scenario: Scenario): void {
     const refusal = instance.status?.member === undefined ? undefined : findHostProblem(host);
     const blocker = findStartBlocker(instance, {
       isProtectedFromStart: host.expanded.security.protectedFromStart === true,
-      problem: refusal === undefined ? readInputs(host, view).problem : { ...refusal, reason: refusal.type },
+      problem:
+        refusal === undefined
+          ? readSecretAndConfigMapValues(host, view).problem
+          : { ...refusal, reason: refusal.type },
       hasDependency: (one) =>
         (view.get(instances, { name: one, namespace }) ??
           view.get(instanceSets, { name: one, namespace })) !== undefined,

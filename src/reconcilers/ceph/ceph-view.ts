@@ -15,7 +15,7 @@ export interface CephDeps {
 }
 
 /** Returns Ceph's status if the keeper, the member that polls Ceph, wrote it and its last query succeeded. Else undefined. */
-export function findReport(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
+export function findValidCephStatus(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
   const { keeper, report } = cluster?.status ?? {};
   return report?.by === keeper && report?.problem === undefined ? report : undefined;
 }

@@ -7,7 +7,7 @@ import type { Draft } from '../draft.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { isOnline } from '../member/availability.ts';
 import { blocked, settled, type Outcome, type Step } from '../step.ts';
-import { findReport, type CephDeps } from './ceph-view.ts';
+import { findValidCephStatus, type CephDeps } from './ceph-view.ts';
 
 export const diskFinalizerStep: Step<CephDisk, CephDeps> = {
   run(draft, deps) {
@@ -40,7 +40,7 @@ export const diskReadyStep: Step<Draft<CephDisk>, CephDeps> = {
 
 function look({ metadata: { uid }, spec }: CephDisk, { getCluster, listMembers }: CephDeps) {
   const cluster = getCluster();
-  const report = findReport(cluster);
+  const report = findValidCephStatus(cluster);
   const member = listMembers().find(({ metadata }) => metadata.name === spec.member);
   const osd = report?.osds?.find((one) => one.uid === uid);
   return { cluster, report, osd, member, part: member?.status?.ceph?.disks?.find((one) => one.uid === uid) };

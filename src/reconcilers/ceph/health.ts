@@ -3,7 +3,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
 import { blocked, settledFalse, type Step } from '../step.ts';
-import { findReport, type CephDeps } from './ceph-view.ts';
+import { findValidCephStatus, type CephDeps } from './ceph-view.ts';
 
 type CephStep = Step<Draft<CephCluster>, CephDeps>;
 
@@ -28,7 +28,7 @@ export const redundantConditionStep: CephStep = {
 export const healthyConditionStep: CephStep = {
   condition: 'Healthy',
   run(draft, { listDisks, listMembers }) {
-    const report = findReport(draft);
+    const report = findValidCephStatus(draft);
     if (report === undefined) return settledFalse('NoAnswer', explainSilence(draft, listMembers()));
     const { data, refusal, warnings = [], osds = [] } = report;
     const known = new Set(listDisks().map(({ metadata }) => metadata.uid));
@@ -58,7 +58,7 @@ export const healthyConditionStep: CephStep = {
 export const readyConditionStep: CephStep = {
   condition: 'Ready',
   run(draft, { listMembers }) {
-    const report = findReport(draft);
+    const report = findValidCephStatus(draft);
     if (report === undefined) return blocked('NoAnswer', explainSilence(draft, listMembers()));
     const { osds = [], quorum = [], copies, data, fileSystem } = report;
     const up = osds.filter(({ state }) => state === 'Up').length;

@@ -8,7 +8,7 @@ import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { isOnline, findUnschedulableReason } from '../member/availability.ts';
 import { settled, type Step } from '../step.ts';
-import { findReport, type CephDeps } from './ceph-view.ts';
+import { findValidCephStatus, type CephDeps } from './ceph-view.ts';
 
 type Monitor = CephClusterStatusMonitor;
 
@@ -24,7 +24,7 @@ export const chooseMonitorsStep: Step<Draft<CephCluster>, CephDeps> = {
   run(draft, { isShuttingDown, listMembers, now }) {
     const { status } = draft;
     const members = listMembers();
-    const report = findReport(draft);
+    const report = findValidCephStatus(draft);
     if (report !== undefined) status.founded = true;
     const seats = status.monitors ?? [];
     status.awaitsMembers = members.some(isLate) || isShuttingDown?.() === true || undefined;

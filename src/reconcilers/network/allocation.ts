@@ -6,7 +6,7 @@ import type { Draft } from '../draft.ts';
 import { blocked, type Outcome, type Step } from '../step.ts';
 import { chooseIpv4Subnet, chooseIpv6Subnet } from './choose-subnet.ts';
 import { fanSubnet } from './fan.ts';
-import { buildClaim, claimsOf, findConflict, type SubnetClaim } from './subnet-claims.ts';
+import { buildClaim, subnetClaimsOf, findConflict, type SubnetClaim } from './subnet-claims.ts';
 import { formatIpv4, isInRanges, parseRange, usableRange } from '../../base/net/ipv4-ranges.ts';
 
 export interface AllocationDeps {
@@ -27,7 +27,7 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
   const { metadata, status } = draft;
   const others = deps
     .listNetworks()
-    .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
+    .flatMap((one) => (one.metadata.name === metadata.name ? [] : subnetClaimsOf(one)));
   releaseLostSubnets(draft, others, deps);
   const ipv4 = chooseIpv4(draft, others, deps);
   const ipv6 = chooseIpv6(draft);

@@ -5,7 +5,7 @@ import type { Member } from '../../api/generated/member.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
 import { hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
-import { deriveIpv6 } from '../../base/net/eui64.ts';
+import { deriveSlaacAddress } from '../../base/net/eui64.ts';
 import { formatIpv4, isInRanges, allocatableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
@@ -87,7 +87,13 @@ function listNodes(network: Draft<Network>, deps: TunnelMeshDeps): NetworkStatus
         ? held
         : ([block && formatIpv4(block.first)].find(isNew) ?? free.next().value);
       used.add(ipv4Address);
-      return { name, hwaddr, ipv4Address, ipv6Address: deriveIpv6(ipv6Address, hwaddr), tunnelAddress };
+      return {
+        name,
+        hwaddr,
+        ipv4Address,
+        ipv6Address: deriveSlaacAddress(ipv6Address, hwaddr),
+        tunnelAddress,
+      };
     });
 }
 

@@ -3,7 +3,7 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { addressesOfPort } from '../../api/network/network.ts';
 import { keyOf } from '../../api/resource.ts';
-import { deriveIpv6, isDerivedIpv6 } from '../../base/net/eui64.ts';
+import { deriveSlaacAddress, isDerivedIpv6 } from '../../base/net/eui64.ts';
 import {
   countRanges,
   isInRanges,
@@ -34,13 +34,13 @@ interface Asking {
 type Choice = Outcome | string | undefined;
 
 /** Allocates a port's addresses, which it keeps for as long as they fit the network and the port's spec. */
-export const portAllocationStep: Step<Draft<NetworkPort>, PortAllocationDeps> = {
+export const nicAddressAllocationStep: Step<Draft<NetworkPort>, PortAllocationDeps> = {
   condition: 'Allocated',
   isBookkeeping: true,
-  run: allocatePort,
+  run: allocateNicAddresses,
 };
 
-export function allocatePort(port: Draft<NetworkPort>, deps: PortAllocationDeps): Outcome {
+export function allocateNicAddresses(port: Draft<NetworkPort>, deps: PortAllocationDeps): Outcome {
   const { spec, status } = port;
   const { claims } = deps;
   const network = deps.getNetwork(spec.network);
@@ -102,7 +102,7 @@ function chooseIpv6({ port, network, isFree }: Asking): Choice {
   const { network: name, hwaddr, ipv6Address: desired } = port.spec;
   const address = network.status?.ipv6Address;
   if (address === undefined) return undefined;
-  const derived = deriveIpv6(address, hwaddr);
+  const derived = deriveSlaacAddress(address, hwaddr);
   if (desired === undefined || desired === derived) return derived;
   if (!containsSubnet(address, desired)) return outside(desired, name, address);
   if (isDerivedIpv6(desired))

@@ -12,7 +12,7 @@ export interface SubnetClaim {
 }
 
 /** Returns the subnets that the network has, and those that it requests but does not have. */
-export function claimsOf(network: Network): readonly SubnetClaim[] {
+export function subnetClaimsOf(network: Network): readonly SubnetClaim[] {
   const { ipv4, ipv6 } = networkSettings(network);
   const { ipv4Address, ipv6Address } = network.status ?? {};
   const held = [ipv4Address, ipv6Address].filter((subnet) => subnet !== undefined);

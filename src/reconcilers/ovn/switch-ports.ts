@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import { logicalPortName } from '../../api/network/ovn.ts';
-import { deriveIpv6, linkLocalAddress } from '../../base/net/eui64.ts';
+import { deriveSlaacAddress, linkLocalAddress } from '../../base/net/eui64.ts';
 import { canonicalSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { reverseNameOf } from '../../base/net/reverse-name.ts';
 import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
@@ -24,7 +24,7 @@ function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['c
   const own = [
     ...new Set([
       ...addresses,
-      ...omitAbsentValues(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr)),
+      ...omitAbsentValues(!dhcpStateful && deriveSlaacAddress(network.status?.ipv6Address, hwaddr)),
     ]),
   ];
   // Port security with only a MAC address would let the NIC send from any IP address.

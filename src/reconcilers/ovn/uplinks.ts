@@ -5,7 +5,7 @@ import type { Network, NetworkStatusOvn } from '../../api/generated/network.ts';
 import { isOverlayBridge } from '../../api/network/network.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { deriveIpv6 } from '../../base/net/eui64.ts';
+import { deriveSlaacAddress } from '../../base/net/eui64.ts';
 import { isInRanges, allocatableRanges, walkRangesDown } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
 import { hashOf, omitAbsentValues } from './rows.ts';
@@ -85,7 +85,9 @@ function planUplinkRoute(
     nameservers,
   } = uplink.spec.uplink ?? {};
   const ipv6 =
-    network.status?.ipv6Address === undefined ? undefined : deriveIpv6(ipv6Gateway, routerHwaddr(network));
+    network.status?.ipv6Address === undefined
+      ? undefined
+      : deriveSlaacAddress(ipv6Gateway, routerHwaddr(network));
   const legs =
     ipv6 === undefined || ipv6Gateway === undefined ? [] : [{ own: `${ipv6}/64`, next: ipv6Gateway }];
   if (ipv4Gateway !== undefined && ovnRanges.length > 0 && networkSettings(network).ipv4.address !== 'none') {

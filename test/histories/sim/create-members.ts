@@ -7,7 +7,7 @@ import { readKubeconfigDocument } from '../../../src/membership/client/read-kube
 import { withMemberContexts } from '../../../src/membership/client/member-contexts.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
-import { writeMember } from '../../../src/membership/files/write-member.ts';
+import { writeMemberFiles } from '../../../src/membership/files/write-member.ts';
 import {
   createAuthority,
   signMemberCertificate,
@@ -39,7 +39,11 @@ export async function createMembers(
     const member = { keyPem, certPem: await signMemberCertificate(authority, request, Date.now()) };
     const id = `${firstId + peers.length}`;
     mkdirSync(dataDir.root, { recursive: true });
-    await writeMember(dataDir, { config: { clusterId, id, name, address }, authority, member }, systemClock);
+    await writeMemberFiles(
+      dataDir,
+      { config: { clusterId, id, name, address }, authority, member },
+      systemClock,
+    );
     // No check reads the audit log, and writing it takes a good part of the time.
     writeFileSync(
       path.join(dataDir.root, 'audit-policy.yaml'),

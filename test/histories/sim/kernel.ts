@@ -5,7 +5,10 @@ import { systemClock, type Clock } from '../../../src/base/clock.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
 import type { Host, HostDeps } from '../../../src/hostagent/host.ts';
 import type { InstanceDriver, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
-import { createSimInstanceDriver, leaseOf } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
+import {
+  createSimInstanceDriver,
+  simulatedDhcpAddressOf,
+} from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
 import { createSimLeaseWatchdog } from '../../../src/hostagent/lease/sim-guard.ts';
 import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
 import type { NetworkPolicies } from '../../../src/hostagent/network/policies.ts';
@@ -197,7 +200,7 @@ export class Kernel {
     const listNics = (name: string) => {
       const { hosts = {}, gateway = '' } = this.state.networks.get(name) ?? {};
       return Object.values(hosts).flatMap(
-        ({ id, owner, hwaddr, ipv4Address = leaseOf(gateway, { hwaddr }) }) =>
+        ({ id, owner, hwaddr, ipv4Address = simulatedDhcpAddressOf(gateway, { hwaddr }) }) =>
           owner === undefined
             ? []
             : { ...owner, id, hwaddr, addresses: [ipv4Address], otherAddresses: [], routes: [] },

@@ -12,7 +12,7 @@ import { openBackup } from '../../../src/backup/open-backup.ts';
 import type { Logger } from '../../../src/base/logger.ts';
 import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
 import { encodePeer, peersPrefix } from '../../../src/consensus/membership/peer-entry.ts';
-import { planEpoch } from '../../../src/consensus/recovery/found-epoch.ts';
+import { planRecoveryEpoch } from '../../../src/consensus/recovery/recovery-epoch.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { authorityFiles } from '../../../src/daemon/backup/backup-route.ts';
@@ -216,7 +216,7 @@ export class SimWorld implements World {
     const [self, ...others] = (await createMembers(this.directory, authority, nowMs)) as [Peer, ...Peer[]];
     const stored = new Map(entries.map((entry) => [entry.key, entry]));
     const range = (prefix: string): StoredEntry[] => entries.filter(({ key }) => key.startsWith(prefix));
-    const epoch = planEpoch(
+    const epoch = planRecoveryEpoch(
       { get: (key) => stored.get(key), range },
       { reason: 'restored', peers: [self], nowMs },
     );

@@ -23,7 +23,7 @@ import { createHost, type Host } from '../../../src/hostagent/host.ts';
 import type { InstanceObservation, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { readLxcState, writeLxcState } from '../../../src/hostagent/instance/lxc/lxc-state.ts';
 import type { NetworkSpec } from '../../../src/hostagent/network/driver.ts';
-import { networkHwaddr } from '../../../src/hostagent/network/names.ts';
+import { gatewayHwaddr } from '../../../src/hostagent/network/names.ts';
 import { planNetwork } from '../../../src/hostagent/network/plan.ts';
 import type { PoolRef } from '../../../src/hostagent/storage/driver.ts';
 import { describeInstanceDriver, testNic } from '../../support/contracts/instance-driver-contract.ts';
@@ -262,7 +262,7 @@ describe('host: hostagent drivers', function () {
     name: 'muster0',
     uid: 'n1',
     interface: 'muster0',
-    hwaddr: networkHwaddr('n1'),
+    hwaddr: gatewayHwaddr('n1'),
     mtu: 1_500,
     ipv4: { address: '10.98.1.1/24', hasNat: true, hasDhcp: true, dhcpRanges: [], dhcpExpirySeconds: 3_600 },
     ipv6: { address: 'fd42:98::1/64', hasNat: true, hasDhcp: true },

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { buildNetworkSpec } from '../../../src/hostagent/network/build-network-spec.ts';
-import { createObstacleFinder } from '../../../src/hostagent/network/foreign/foreign-firewalls.ts';
+import { createBlockingFirewallFinder } from '../../../src/hostagent/network/foreign/foreign-firewalls.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import { buildNetwork } from '../../support/host/parent-lab.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';
@@ -85,7 +85,7 @@ describe('host: third-party firewalls', function () {
   this.timeout(30_000);
   let broker: ReturnType<typeof createCommandBroker>;
   let host: TestHost;
-  const look = () => createObstacleFinder(host.inside(broker), systemClock)(network, signal);
+  const look = () => createBlockingFirewallFinder(host.inside(broker), systemClock)(network, signal);
 
   before(async () => {
     broker = createCommandBroker(silentLogger);
@@ -128,7 +128,10 @@ describe('host: third-party firewalls', function () {
     const check = async (rule: string) => {
       host.run('nft', `add rule inet host input ${rule} accept`);
       return (
-        (await createObstacleFinder(host.inside(broker), systemClock)({ ...network, tunnel }, signal)) ?? ''
+        (await createBlockingFirewallFinder(host.inside(broker), systemClock)(
+          { ...network, tunnel },
+          signal,
+        )) ?? ''
       );
     };
     host.run('nft', 'table inet host { chain input { type filter hook input priority 0; policy drop; }; }');
@@ -145,7 +148,7 @@ describe('host: third-party firewalls', function () {
         return host.inside(broker).run(...args);
       },
     };
-    const find = createObstacleFinder(counting, systemClock);
+    const find = createBlockingFirewallFinder(counting, systemClock);
     await find(network, signal);
     const first = count;
     await find(network, signal);

@@ -8,7 +8,7 @@ import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.
 import { formatCpuArgument } from '../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
 import { expandHostCpu } from '../../../src/hostagent/instance/qemu/cpu/read-host-cpu.ts';
 import { fitHotplugMib } from '../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
-import { FirmwareWatch } from '../../../src/hostagent/instance/qemu/firmware-watch.ts';
+import { FirmwareHangDetector } from '../../../src/hostagent/instance/qemu/firmware-watch.ts';
 import { qemuProgram } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -78,7 +78,7 @@ describe("host: a virtual machine's platform", () => {
   // A paused QEMU stands in for hung firmware, because only Debian 12's OVMF has a known way to hang.
   it('reports a booted VM that reads from no disk for three minutes, until it does', async () => {
     const clock = new FakeClock();
-    const watch = new FirmwareWatch(clock, machine.monitor);
+    const watch = new FirmwareHangDetector(clock, machine.monitor);
     const observeAfter = async (ms: number, { isBoot = true, isFrozen = false } = {}) => {
       await clock.advance(ms);
       return (await watch.observe({ atMs: 1, isBoot }, isFrozen, signal)).isFirmwareHung === true;

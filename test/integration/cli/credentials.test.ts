@@ -18,7 +18,7 @@ import { loadKubeconfigAccess, signIn } from '../../../src/cli/shared/cluster-co
 import { createExecCredentials } from '../../../src/cli/shared/exec-credentials.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { openApiConnection } from '../../../src/runtime/api-connection.ts';
-import { runRemote } from '../../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../../src/runtime/exec-in-instance.ts';
 import { sendStreamingRequest } from '../../../src/runtime/send-streaming-request.ts';
 import { startWebBench, type WebBench } from '../../support/apiserver/web-bench.ts';
 import { createClient } from '../../support/clients/run-kubectl.ts';
@@ -237,7 +237,9 @@ describe('cli: credentials in a kubeconfig', function () {
     const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const [endpoint] = (await signIn([configure({ exec }, url)])).endpoints;
     issue({ token: 'second', expirationTimestamp: expired });
-    (await runRemote(endpoint, '/exec', { stdout: new PassThrough(), stderr: new PassThrough() })).close();
+    (
+      await execInInstance(endpoint, '/exec', { stdout: new PassThrough(), stderr: new PassThrough() })
+    ).close();
     issue({ token: 'third' });
     await text(await sendStreamingRequest(endpoint, { method: 'GET', path: '/log' }, signal));
     assert.deepEqual(seen, ['Bearer second', 'Bearer third']);

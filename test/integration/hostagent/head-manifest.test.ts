@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { headManifest } from '../../../src/hostagent/image/oci/head-manifest.ts';
+import { fetchManifestDigest } from '../../../src/hostagent/image/oci/head-manifest.ts';
 import { parseReference } from '../../../src/hostagent/image/oci/reference.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 
@@ -19,7 +19,7 @@ describe('hostagent: the digest of a tag in a registry', () => {
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const digest = await headManifest(
+    const digest = await fetchManifestDigest(
       { url, named: [url], credentials: '' },
       parseReference(url, 'team/app:2'),
       neverAborted,

@@ -19,7 +19,7 @@ import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHostPaths, type HostPaths } from '../../../src/hostagent/host-paths.ts';
+import { createHostPathSymlinkGuard, type HostPathSymlinkGuard } from '../../../src/hostagent/host-paths.ts';
 import { openImportFile } from '../../../src/hostagent/image/import-file.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
@@ -29,7 +29,7 @@ const refusal = /it leads through a link that an instance may have made/;
 describe('hostagent/host-paths', () => {
   let commands: ReturnType<typeof createCommandBroker>;
   let root = '';
-  let paths: HostPaths;
+  let paths: HostPathSymlinkGuard;
   const at = (path: string): string => join(root, path);
   const link = (path: string, target = at('outside')): void => {
     mkdirSync(dirname(at(path)), { recursive: true });
@@ -44,7 +44,7 @@ describe('hostagent/host-paths', () => {
     root = realpathSync(mkdtempSync(join(tmpdir(), 'host-paths-')));
     for (const name of ['data/grants', 'data/import', 'outside', 'share'])
       mkdirSync(at(name), { recursive: true });
-    paths = createHostPaths(commands, at('data/grants'));
+    paths = createHostPathSymlinkGuard(commands, at('data/grants'));
   });
   afterEach(() => rmSync(root, { recursive: true }));
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Host } from '../../../src/hostagent/host.ts';
 import { createSimInstanceDriver } from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
-import { networkHwaddr } from '../../../src/hostagent/network/names.ts';
+import { gatewayHwaddr } from '../../../src/hostagent/network/names.ts';
 import { createSimHost } from '../../../src/hostagent/sim/create-sim-host.ts';
 import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import { describeInstanceDriver, testNic } from '../../support/contracts/instance-driver-contract.ts';
@@ -91,7 +91,7 @@ describe('hostagent: simulated drivers', () => {
       name: 'muster0',
       uid: 'n1',
       interface: 'muster0',
-      hwaddr: networkHwaddr('n1'),
+      hwaddr: gatewayHwaddr('n1'),
       mtu: 1_500,
       ipv4: {
         address: '10.98.1.1/24',

@@ -14,7 +14,7 @@ import {
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { InstanceDisks } from '../../../src/hostagent/instance/disk/instance-disks.ts';
 import { HealthMonitor } from '../../../src/hostagent/instance/health/health-monitor.ts';
-import { InputSources } from '../../../src/hostagent/instance/inputs/input-sources.ts';
+import { SecretAndConfigMapWatches } from '../../../src/hostagent/instance/inputs/input-sources.ts';
 import { createInstanceAgent } from '../../../src/hostagent/instance/instance-agent.ts';
 import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
 import { volumeName } from '../../../src/hostagent/instance/names.ts';
@@ -126,7 +126,7 @@ describe('hostagent/strays: orphaned instances on an intermittently available di
       devices: { disk: nothing, nic: nothing, node: nothing, proxy: nothing, tpm: nothing },
       findHeirObstacle: () => Promise.resolve(undefined),
       wake: () => undefined,
-      inputSources: new InputSources(() => assert.fail('nothing is referenced'), clock, signal),
+      inputSources: new SecretAndConfigMapWatches(() => assert.fail('nothing is referenced'), clock, signal),
       arrivals: new IncomingMoveJobs(clock, signal),
       openLinkedSource: () => assert.fail('nothing moves here'),
       openRemoteSource: () => assert.fail('nothing moves here'),

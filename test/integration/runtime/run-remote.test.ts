@@ -3,7 +3,7 @@ import { Agent, createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
-import { runRemote } from '../../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../../src/runtime/exec-in-instance.ts';
 
 describe('runtime/run-remote', () => {
   it('waits for a busy member beyond the idle timeout of a reused connection', async () => {
@@ -16,7 +16,7 @@ describe('runtime/run-remote', () => {
     await Promise.all([text(response), once(agent, 'free')]);
 
     const { stdout, stderr } = process;
-    const program = await runRemote({ server: url, caPem: '' }, '/exec', { stdout, stderr }, agent);
+    const program = await execInInstance({ server: url, caPem: '' }, '/exec', { stdout, stderr }, agent);
     program.close();
   });
 });

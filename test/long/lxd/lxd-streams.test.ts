@@ -4,7 +4,7 @@ import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { runRemote } from '../../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../../src/runtime/exec-in-instance.ts';
 import { musterPath } from '../../support/apiserver/web-bench.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../../support/cluster.ts';
@@ -164,7 +164,7 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
       const stdin = new PassThrough();
       const stdout = new PassThrough();
       const stderr = new PassThrough().resume();
-      const program = await runRemote(
+      const program = await execInInstance(
         { ...endpoint, extraHeaders: { 'impersonate-user': user } },
         `${musterPath}/namespaces/default/instances/${name}/files?stdin=true&sftp=${sftp}`,
         { stdin, stdout, stderr },

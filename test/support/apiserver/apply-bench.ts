@@ -3,7 +3,10 @@ import { applyToObject } from '../../../src/apiserver/managed-fields/apply-to-ob
 import type { FindType } from '../../../src/apiserver/managed-fields/field-types.ts';
 import type { ManagerIdentity } from '../../../src/apiserver/managed-fields/manager.ts';
 import { managedFieldsOf } from '../../../src/apiserver/managed-fields/managed-fields-of.ts';
-import { type FieldTrackingMode, trackWrite } from '../../../src/apiserver/managed-fields/track-write.ts';
+import {
+  type FieldTrackingMode,
+  updateManagedFields,
+} from '../../../src/apiserver/managed-fields/track-write.ts';
 import { typeOfObject } from '../../../src/apiserver/managed-fields/typed/field-type.ts';
 import type { JsonObject } from '../../../src/base/json-object.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
@@ -57,7 +60,7 @@ export function createApplyBench(schema: OpenApiSchema): ApplyBench {
     if (before !== undefined) metadata['managedFields'] = before;
     const object = kindSchema.applyDefaults({ ...pruned, metadata });
     const isChanged = !isDeepStrictEqual(object, stored);
-    stored = trackWrite(tracking, { stored, object, isChanged, time, findType });
+    stored = updateManagedFields(tracking, { stored, object, isChanged, time, findType });
   };
 
   return {

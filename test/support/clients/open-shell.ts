@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
-import { runRemote } from '../../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../../src/runtime/exec-in-instance.ts';
 
 export interface OpenShell {
   /** Answers what the instance sends back. */
@@ -16,7 +16,7 @@ export async function openShell(endpoint: ApiEndpoint, instance: string): Promis
   const stdin = new PassThrough();
   const stdout = new PassThrough();
   const path = `/apis/muster.dev/v1alpha1/namespaces/default/instances/${instance}/exec?command=cat&stdin=true&stdout=true`;
-  const { ended } = await runRemote(endpoint, path, { stdin, stdout, stderr: stdout });
+  const { ended } = await execInInstance(endpoint, path, { stdin, stdout, stderr: stdout });
   return {
     ended,
     async echo(text) {

@@ -5,7 +5,7 @@ import { buildBusyboxImage } from '../../../scripts/build-image.ts';
 import { onHostOf } from '../../../scripts/lab/member-process.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
-import { runRemote } from '../../../src/runtime/run-remote.ts';
+import { execInInstance } from '../../../src/runtime/exec-in-instance.ts';
 import { musterPath } from '../apiserver/web-bench.ts';
 import { runMuster } from '../clients/run-muster.ts';
 import { useTestCluster } from '../cluster.ts';
@@ -198,7 +198,7 @@ export function describeCopies(kind: OldKind, subnet: number): void {
     it('serves rsync with the rights of instances/files, and overwrites only a disk that is on hold', async () => {
       const endpoint = readKubeconfig(path.join(cluster().directory, 'kubeconfig'));
       const open = (user: string, query: string) =>
-        runRemote(
+        execInInstance(
           { ...endpoint, extraHeaders: { 'impersonate-user': user } },
           `${musterPath}/namespaces/default/instances/web/files?stdin=true&${query}`,
           { stdout: new PassThrough(), stderr: new PassThrough() },

@@ -16,7 +16,7 @@ describe('code that reads the text of a message', () => {
   const allowed = {
     'what an earlier release has written': ['api/legacy-messages.ts'],
     "another program's output": [
-      'cli/adopt/old-side.ts',
+      'cli/adopt/source-side.ts',
       'consensus/engine/database.ts',
       'hostagent/ceph/plan.ts',
       'hostagent/git/git-jail.ts',

@@ -27,7 +27,7 @@ const exempt = {
     'hostagent/network/probe-tunnel.ts',
     'membership/files/lock.ts',
     'runtime/api-connection.ts',
-    'runtime/run-remote.ts',
+    'runtime/exec-in-instance.ts',
   ],
   'is reached only through a file that refuses, or gets its connection from one': [
     'backup/jail.ts',

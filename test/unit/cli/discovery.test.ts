@@ -7,15 +7,15 @@ import {
   longestDatagram,
   parseAnnouncement,
 } from '../../../src/cli/shared/discovery/discovery-protocol.ts';
-import { createPassphrase, readPassphrase } from '../../../src/cli/shared/discovery/passphrase.ts';
+import { createPassphrase, normalizePassphrase } from '../../../src/cli/shared/discovery/passphrase.ts';
 import { createSessionCipher } from '../../../src/cli/shared/discovery/session-cipher.ts';
 
 describe('cli/discovery', () => {
   it('makes passphrases of four words, and reads them as people type them', () => {
     const made = createPassphrase();
     assert.match(made, /^[a-z]{5}( [a-z]{5}){3}$/);
-    assert.equal(readPassphrase(made), made);
-    assert.equal(readPassphrase(`  ${made.toUpperCase().replaceAll(' ', ' - ')}\n`), made);
+    assert.equal(normalizePassphrase(made), made);
+    assert.equal(normalizePassphrase(`  ${made.toUpperCase().replaceAll(' ', ' - ')}\n`), made);
     assert.notEqual(createPassphrase(), made);
     for (const wrong of [
       '',
@@ -23,7 +23,7 @@ describe('cli/discovery', () => {
       'lusab babad gutih tugab bubab',
       'horse cattle staple battery',
     ]) {
-      assert.equal(readPassphrase(wrong), undefined, wrong);
+      assert.equal(normalizePassphrase(wrong), undefined, wrong);
     }
   });
 

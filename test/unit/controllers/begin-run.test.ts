@@ -7,7 +7,7 @@ import {
   replicaOfAnnotation,
   standbySinceAnnotation,
 } from '../../../src/api/link/replica.ts';
-import { beginRun } from '../../../src/controllers/transfer/begin-run.ts';
+import { beginReplicatorRun } from '../../../src/controllers/transfer/begin-run.ts';
 import type { TransferTools } from '../../../src/controllers/transfer/transfer.ts';
 import { findIncompleteCopyCondition } from '../../../src/reconcilers/replicator/report.ts';
 import { buildInstance, buildVolume, neverAborted, buildCondition } from '../../support/build-objects.ts';
@@ -41,7 +41,7 @@ describe('controllers: a run of a Replicator', () => {
       const own = answerWith([namespace('leader'), transfer, ...originals]);
       const other = answerWith([namespace('standby'), buildInstance('web', { annotations })], deeds);
       const tools = { clusterApi: own, clusters: { own, linked: () => other } } as unknown as TransferTools;
-      await beginRun(tools, replicator, { id: 'next' }, neverAborted);
+      await beginReplicatorRun(tools, replicator, { id: 'next' }, neverAborted);
       assert.deepEqual(deeds, want);
     });
   }
@@ -63,7 +63,7 @@ describe('controllers: a run of a Replicator', () => {
       made.push(`${of.name} ${withoutVolumes?.join() ?? '-'}`);
     const own = { ...answerWith([namespace('leader'), ...disks, ...known], made), create };
     const clusters = { own, linked: () => answerWith([namespace('standby')]) };
-    await beginRun(
+    await beginReplicatorRun(
       { clusterApi: own, clusters } as unknown as TransferTools,
       replicator,
       { id: 'next' },

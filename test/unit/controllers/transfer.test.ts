@@ -12,7 +12,7 @@ import {
 import type { TransferContext } from '../../../src/controllers/transfer/transfer-context.ts';
 import { planTransferPhase } from '../../../src/controllers/transfer/plan.ts';
 import { copyDependencies, createCopiesPhase } from '../../../src/controllers/transfer/prepare.ts';
-import { TransferEndpoint } from '../../../src/controllers/transfer/side.ts';
+import { TransferEndpoint } from '../../../src/controllers/transfer/transfer-endpoint.ts';
 import { buildInstance, buildProfile, buildVolume, neverAborted } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 

@@ -8,7 +8,7 @@ import {
 import type { HostAgentDeps } from '../../../src/hostagent/host-agent-deps.ts';
 import { createInformers, type AgentInformers } from '../../../src/hostagent/informers.ts';
 import { createDnsNamesLoop } from '../../../src/hostagent/loops/directory-loop.ts';
-import { followPolicies } from '../../../src/hostagent/network/follow-policies.ts';
+import { networkKeysForPolicyChanges } from '../../../src/hostagent/network/follow-policies.ts';
 import type { NicOwner } from '../../../src/hostagent/network/policies.ts';
 import { changedDnsZoneKeys } from '../../../src/runtime/changed-dns-zone-keys.ts';
 import type { KeyStream } from '../../../src/runtime/key-stream.ts';
@@ -97,7 +97,7 @@ const selecting = (color: string, generation = 1) =>
 
 describePasses(
   'networks for their rules',
-  (informers, clock) => followPolicies(informers, { listNics }, clock),
+  (informers, clock) => networkKeysForPolicyChanges(informers, { listNics }, clock),
   [
     {
       name: 'an ACL edit: the network with a NIC that names it',

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatSetting, withSettings } from '../../../src/lxd/network-settings.ts';
+import { formatSetting, withLxdConfigKeys } from '../../../src/lxd/network-settings.ts';
 
 describe('lxd/network-settings', () => {
   const cases: readonly (readonly [key: string, text: string, target?: string])[] = [
@@ -16,7 +16,7 @@ describe('lxd/network-settings', () => {
     it(`reads back ${key}=${text}, and returns nothing before it is set`, () => {
       assert.equal(formatSetting({ type: 'bridge' }, key, target), '');
       assert.equal(
-        formatSetting(withSettings({ type: 'bridge' }, new Map([[key, text]]), target), key, target),
+        formatSetting(withLxdConfigKeys({ type: 'bridge' }, new Map([[key, text]]), target), key, target),
         text,
       );
     });
@@ -24,14 +24,14 @@ describe('lxd/network-settings', () => {
 
   it('accepts a duration with a unit, and an empty value for the default', () => {
     const values = new Map(Object.entries({ 'ipv4.dhcp.expiry': '2h', peers: '' }));
-    const { ipv4, peers } = withSettings({ type: 'bridge', peers: ['red'] }, values, undefined);
+    const { ipv4, peers } = withLxdConfigKeys({ type: 'bridge', peers: ['red'] }, values, undefined);
     assert.deepEqual([ipv4?.dhcpExpirySeconds, peers], [7_200, undefined]);
   });
 
   it('refuses --target if no member-specific key is given', () => {
     for (const values of [{}, { 'bridge.mtu': '1400', 'ipv4.nat': 'true' }])
       assert.throws(
-        () => withSettings({ type: 'bridge' }, new Map(Object.entries(values)), 'n1'),
+        () => withLxdConfigKeys({ type: 'bridge' }, new Map(Object.entries(values)), 'n1'),
         /omit --target/,
       );
   });

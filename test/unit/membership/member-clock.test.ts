@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { nowLowerBound, nowUpperBound, systemClock } from '../../../src/base/clock.ts';
 import { openMemberClock } from '../../../src/membership/clock/clock-references.ts';
-import { estimateTimeAtStartup, findMajorityOffset } from '../../../src/membership/clock/judge-clock.ts';
+import { estimateTimeAtStartup, findMajorityOffset } from '../../../src/membership/clock/evaluate-clock.ts';
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 

@@ -15,7 +15,7 @@ const clause = /%(?:%|(?:\.(\d+))?([sdfeboxX])|.?)/gsu;
 const maxPrecision = 100;
 
 /** Implements CEL's `format`, as in `"%s is %d".format([name, count])`. */
-export function formatText(pattern: string, values: readonly CelValue[]): string {
+export function evaluateFormatString(pattern: string, values: readonly CelValue[]): string {
   let next = 0;
   return pattern.replaceAll(clause, (whole: string, precision?: string, verb?: string) => {
     if (whole === '%%') return '%';

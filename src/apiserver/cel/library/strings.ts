@@ -1,7 +1,7 @@
 import { CelEvaluationError } from '../cel-error.ts';
 import type { CelValue } from '../cel-value.ts';
 import { type Overload, overloadWithCost, stringScanCost, sumOf } from '../overload.ts';
-import { formatText } from './format-text.ts';
+import { evaluateFormatString } from './format-text.ts';
 
 const firstSize = { ...stringScanCost, size: ([size = 0]: readonly number[]): number => size };
 /** The cost of a substring search: the second string may be compared at every position of the first. */
@@ -74,7 +74,7 @@ export const stringOverloads: readonly Overload[] = [
   overloadWithCost(
     formatted,
     'string.format(list<dyn>): string',
-    (pattern: string, values: readonly CelValue[]) => formatText(pattern, values),
+    (pattern: string, values: readonly CelValue[]) => evaluateFormatString(pattern, values),
   ),
   overloadWithCost(firstSize, 'strings::quote(string): string', quote),
 ];

@@ -2,7 +2,7 @@ import { emptySet, type FieldSet, isEmptySet, leafSet } from './field-set.ts';
 import type { PathElement } from './path-element.ts';
 
 /** Builds a set from its children. Allocates nothing until a non-empty child is added. */
-export class ChildSets {
+export class FieldSetBuilder {
   #children: Map<PathElement, FieldSet> | undefined;
 
   add(element: PathElement, set: FieldSet): void {

@@ -5,7 +5,7 @@ import { entriesOf, type FieldType, type MapType, typeOfKey } from './field-type
 import { identifyItems, keysOfItem, type ListType, typeOfItem } from './list-items.ts';
 
 /** Returns why the object cannot be applied: undeclared fields, wrong types, or list items without a unique identity. */
-export function checkConfiguration(value: unknown, type: FieldType, path: Path = []): string[] {
+export function findApplyProblems(value: unknown, type: FieldType, path: Path = []): string[] {
   if (value === null || value === undefined) return [];
   switch (type.kind) {
     case 'deduced':
@@ -31,7 +31,7 @@ function checkKeys(value: unknown, type: MapType, path: Path): string[] {
     const place = [...path, fieldElement(key)];
     const child = typeOfKey(type, key);
     if (child === undefined) return [`${formatPath(place)}: field not declared in schema`];
-    return checkConfiguration(member, child, place);
+    return findApplyProblems(member, child, place);
   });
 }
 
@@ -44,7 +44,7 @@ function checkItems(list: readonly unknown[], type: ListType, path: Path): strin
       return [`${formatPath(path)}: duplicate entries for key ${formatPath([element])}`];
     }
     seen.add(element);
-    return checkConfiguration(value, typeOfItem(type), [...path, element]);
+    return findApplyProblems(value, typeOfItem(type), [...path, element]);
   });
 }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { asObject, isJsonObject, ownProperty } from '../../../base/json-object.ts';
-import { ChildSets } from '../sets/child-sets.ts';
+import { FieldSetBuilder } from '../sets/child-sets.ts';
 import { emptySet, type FieldSet, leafSet } from '../sets/field-set.ts';
 import { fieldElement, type PathElement } from '../sets/path-element.ts';
 import { type FieldType, isBlank, type MapType, typeOfStoredKey, typeOfValue } from './field-type.ts';
@@ -84,9 +84,9 @@ function compareItems(before: unknown, after: unknown, type: ListType): Differen
 
 /** Collects the differences of the children of one object or list. */
 class DifferencesBelow {
-  readonly #added = new ChildSets();
-  readonly #changed = new ChildSets();
-  readonly #removed = new ChildSets();
+  readonly #added = new FieldSetBuilder();
+  readonly #changed = new FieldSetBuilder();
+  readonly #removed = new FieldSetBuilder();
 
   add(element: PathElement, { added, changed, removed }: Difference): void {
     this.#added.add(element, added);

@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../../base/json-object.ts';
-import { withRootPathIncluded, ChildSets } from '../sets/child-sets.ts';
+import { withRootPathIncluded, FieldSetBuilder } from '../sets/child-sets.ts';
 import { type FieldSet, leafSet } from '../sets/field-set.ts';
 import { fieldElement } from '../sets/path-element.ts';
 import {
@@ -31,7 +31,7 @@ export function fieldSetOf(value: unknown, type: FieldType): FieldSet {
 }
 
 function claimKeys(value: unknown, type: MapType): FieldSet {
-  const claimed = new ChildSets();
+  const claimed = new FieldSetBuilder();
   for (const [key, member] of entriesOf(value)) {
     const below = fieldSetOf(member, typeOfStoredKey(type, key));
     const isEmpty = member === null || (isJsonObject(member) && isBlank(member));
@@ -42,7 +42,7 @@ function claimKeys(value: unknown, type: MapType): FieldSet {
 }
 
 function claimItems(list: unknown, type: ListType): FieldSet {
-  const claimed = new ChildSets();
+  const claimed = new FieldSetBuilder();
   for (const { element, value } of identifyItems(list, type)) {
     claimed.add(element, withRootPathIncluded(fieldSetOf(value, typeOfItem(type))));
   }

@@ -1,5 +1,5 @@
 import { checkDefinition } from '../definition/check-definition.ts';
-import { prepareDefinition } from '../definition/prepare-definition.ts';
+import { applyCrdDefaults } from '../definition/prepare-definition.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { conditionSchema, field, resourceSchema } from './schema-parts.ts';
 
@@ -74,6 +74,6 @@ export const customResourceDefinitionKind = builtInKind({
       storedVersions: field.texts('Versions in which objects may be stored.'),
     }),
   }),
-  prepare: prepareDefinition,
+  prepare: applyCrdDefaults,
   validateMore: checkDefinition,
 });

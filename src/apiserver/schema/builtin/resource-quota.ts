@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../../api/api-error.ts';
-import { findMeasure, quotaResourceNames } from '../../quota/quota-resource.ts';
+import { findQuotaMeasure, quotaResourceNames } from '../../quota/quota-resource.ts';
 import { fieldCause } from '../field-cause.ts';
 import { asObject, isJsonObject } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
@@ -48,7 +48,7 @@ export const resourceQuotaKind = builtInKind({
 
 function checkEntry(name: string, value: unknown): StatusCause[] {
   const path = `spec.hard[${name}]`;
-  const measure = findMeasure(name);
+  const measure = findQuotaMeasure(name);
   if (measure === undefined) return [fieldCause.notSupported(path, name, quotaResourceNames)];
   return checkQuantity(value, path, measure.kind !== 'cpu');
 }

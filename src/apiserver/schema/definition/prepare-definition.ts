@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 
 /** Fills in the names and the conversion strategy that a CRD may omit. */
-export function prepareDefinition(object: JsonObject): JsonObject {
+export function applyCrdDefaults(object: JsonObject): JsonObject {
   if (!isJsonObject(object['spec'])) return object;
   // False is the only valid value, so it is not stored.
   const { preserveUnknownFields, ...spec } = object['spec'];

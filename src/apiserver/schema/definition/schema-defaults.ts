@@ -1,5 +1,5 @@
 import type { StatusCause } from '../../../api/api-error.ts';
-import { defaultObject } from '../apply-defaults.ts';
+import { applyObjectDefaults } from '../apply-defaults.ts';
 import { childrenOf } from '../child-schema.ts';
 import { fieldCause } from '../field-cause.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
@@ -23,7 +23,7 @@ function checkDefault(node: OpenApiSchema, at: string): StatusCause[] {
   const unknownFields: string[] = [];
   const pruned = pruneObject({ value: node.default }, wrapper, unknownFields);
   if (unknownFields.length > 0) return [fieldCause.invalid(at, node.default, 'must not have unknown fields')];
-  const filled = defaultObject(pruned, wrapper);
+  const filled = applyObjectDefaults(pruned, wrapper);
   const problems = [
     ...translateAjvErrors(createValueValidator(wrapper)(filled), filled).map(({ cause }) => cause),
     ...checkValueRules(filled, wrapper),

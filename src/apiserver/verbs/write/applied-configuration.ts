@@ -1,9 +1,9 @@
 import { apiError } from '../../../api/api-error.ts';
 import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
-import { checkConfiguration } from '../../managed-fields/typed/check-configuration.ts';
+import { findApplyProblems } from '../../managed-fields/typed/check-configuration.ts';
 import { typeOfObject } from '../../managed-fields/typed/field-type.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
-import { checkEnvelope } from '../../registry/prepare-object.ts';
+import { validateBeforeSchema } from '../../registry/prepare-object.ts';
 import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import { checkNameMatches, checkNamespaceMatches } from '../object-place.ts';
@@ -21,14 +21,14 @@ export function validateApplyConfiguration(
     const type = `${groupVersionText(apiVersion)}, Kind=${typeof given === 'string' ? given : ''}`;
     throw apiError('BadRequest', `invalid object type: ${type}: apply needs apiVersion and kind`);
   }
-  const object = checkEnvelope(kind, value);
+  const object = validateBeforeSchema(kind, value);
   if (managedFieldsOf(object) !== undefined) {
     throw apiError('BadRequest', 'metadata.managedFields must be nil');
   }
   const named = withMetadata(object, { ...metadataOf(object), name: metadataOf(object).name || place.name });
   checkNameMatches(place, named);
   checkNamespaceMatches(context, named);
-  const problems = checkConfiguration(named, typeOfObject(kind.served.schema));
+  const problems = findApplyProblems(named, typeOfObject(kind.served.schema));
   if (problems.length > 0) throw cannotApply(context, place, problems);
   return limitToPart(context, named);
 }

@@ -6,12 +6,12 @@ import { requirePermission } from '../../authz/authorizer.ts';
 import { attributesOf } from '../../authz/request-attributes.ts';
 import { readObject } from '../../decode/decode-body.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
-import { type FieldTrackingMode, trackWrite } from '../../managed-fields/track-write.ts';
+import { type FieldTrackingMode, updateManagedFields } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { WriteConflict, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
-import { checkEnvelope, prepareCreate, validateObject } from '../../registry/prepare-object.ts';
+import { validateBeforeSchema, prepareCreate, validateObject } from '../../registry/prepare-object.ts';
 import { alreadyExists, resourceDetails } from '../../registry/refusals.ts';
 import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
@@ -30,7 +30,7 @@ export async function createObject(deps: WriteDeps, context: ResourceContext): P
   const { exchange, kind, info } = context;
   const options = parseWriteOptions(exchange.url.searchParams, 'CreateOptions');
   const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
-  const input = checkEnvelope(kind, value);
+  const input = validateBeforeSchema(kind, value);
   if (kind.served.namespaced && info.namespace === undefined) {
     const message = `create needs a namespace in the path of ${kind.served.plural}`;
     throw apiError('MethodNotAllowed', message, resourceDetails(kind.served));
@@ -95,7 +95,7 @@ async function insertOnce(
   await exchange.pace();
   const admission = { operation: 'create', kind, place, user, object: prepared } as const;
   const { object: admitted, conditions, companions } = admitWrite(admission, deps);
-  const object = trackWrite(tracking ?? trackUpdate(context, { input, options }), {
+  const object = updateManagedFields(tracking ?? trackUpdate(context, { input, options }), {
     stored: undefined,
     object: admitted,
     isChanged: true,

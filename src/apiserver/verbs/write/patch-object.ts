@@ -4,7 +4,7 @@ import { headerOf } from '../../http/exchange.ts';
 import { readBody } from '../../http/request-body.ts';
 import { withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
-import { checkEnvelope } from '../../registry/prepare-object.ts';
+import { validateBeforeSchema } from '../../registry/prepare-object.ts';
 import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { fieldCause, invalidObject } from '../../schema/field-cause.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
@@ -40,7 +40,7 @@ export async function patchObject(deps: WriteDeps, context: ResourceContext): Pr
     const { entry, stored } = requireStoredObject(deps, kind, place);
     const patched = patcher(stored, patch);
     checkTypeIsKept(kind, patched, stored);
-    const input = checkEnvelope(kind, patched);
+    const input = validateBeforeSchema(kind, patched);
     checkNameMatches(place, input);
     checkNamespaceMatches(context, input);
     checkUidIsKept(kind, input, metadataOf(stored).uid);

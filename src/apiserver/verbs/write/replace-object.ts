@@ -5,7 +5,7 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitWrite } from '../../admission/admit.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
-import { type FieldTrackingMode, trackWrite } from '../../managed-fields/track-write.ts';
+import { type FieldTrackingMode, updateManagedFields } from '../../managed-fields/track-write.ts';
 import { commitWithinQuotas } from '../../quota/commit-within-quotas.ts';
 import { replaceStored } from '../../registry/commit-write.ts';
 import { WriteConflict, requireCurrentRevision } from '../../registry/fresh-state.ts';
@@ -59,7 +59,7 @@ export async function replaceObject(
     companions,
   } = admitWrite({ operation: 'update', ...admission }, deps);
   const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
-  const object = trackWrite(tracking, {
+  const object = updateManagedFields(tracking, {
     stored,
     object: admitted,
     isChanged,

@@ -3,7 +3,7 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { readObject } from '../../decode/decode-body.ts';
 import { withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
-import { checkEnvelope } from '../../registry/prepare-object.ts';
+import { validateBeforeSchema } from '../../registry/prepare-object.ts';
 import { qualifiedResource, resourceDetails } from '../../registry/refusals.ts';
 import { storageKey } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
@@ -29,7 +29,7 @@ export async function updateObject(deps: WriteDeps, context: ResourceContext): P
   const options = parseWriteOptions(exchange.url.searchParams, 'UpdateOptions');
   const place = namespacedNameOf(context);
   const { value, duplicateFields } = await readObject(exchange, kind.served.kind);
-  const given = checkEnvelope(kind, value);
+  const given = validateBeforeSchema(kind, value);
   checkNameMatches(place, given);
   checkNamespaceMatches(context, given);
   const input = inNamespace(given, place.namespace);

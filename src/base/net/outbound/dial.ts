@@ -30,7 +30,7 @@ export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortS
   }
   const path = `${url.hostname}:${portOf(url)}`;
   const connection = await dialProxy(proxy, signal);
-  const client = await createClient(connection);
+  const client = await createHttpClient(connection);
   try {
     const headers = { host: path, ...proxyAuthorizationHeaders(proxy) };
     const { statusCode, socket } = await client.connect({ path, headers, signal }).catch((cause: unknown) => {
@@ -84,7 +84,7 @@ export async function startTlsIfHttps(
 }
 
 /** Loads undici on first use: it is over a megabyte of code, and many members never call out. */
-export async function createClient(socket: Socket): Promise<Client> {
+export async function createHttpClient(socket: Socket): Promise<Client> {
   return (await import('./socket-client.ts')).createSocketClient(socket);
 }
 

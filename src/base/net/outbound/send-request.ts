@@ -8,7 +8,7 @@ import { systemCodeOf } from '../../system-code-of.ts';
 import type { HttpProxy } from './choose-proxy.ts';
 import {
   proxyAuthorizationHeaders,
-  createClient,
+  createHttpClient,
   describeRefusal,
   dial,
   dialProxy,
@@ -52,7 +52,7 @@ export async function sendRequest(url: URL, request: OutboundRequest): Promise<O
   // Plain HTTP is forwarded, not tunnelled: proxies usually allow CONNECT only to port 443.
   const forwarder = url.protocol === 'http:' ? request.proxy : undefined;
   const socket = await connect(url, request, idleMs);
-  const client = await createClient(socket);
+  const client = await createHttpClient(socket);
   const close = (): void => {
     void client.destroy();
     socket.destroy();

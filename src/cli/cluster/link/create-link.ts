@@ -12,7 +12,7 @@ import { createObject } from '../../shared/create-object.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { getLink } from './link-access.ts';
 import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
-import { readInput, type InputFlags } from '../../shared/forms/read-input.ts';
+import { readInputDocument, type InputFlags } from '../../shared/forms/read-input.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { omitUndefined } from '../../../base/json-object.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
@@ -35,7 +35,7 @@ export async function createLink(
     spec: given,
     metadata,
     write,
-  } = await readInput(connection, clusterLinks, { input: flags.input, form: linkForm, stored: {} });
+  } = await readInputDocument(connection, clusterLinks, { input: flags.input, form: linkForm, stored: {} });
   if (given.type !== undefined && given.type !== asked.type)
     throw new UsageError(
       `standard input has the type ${given.type}; choose the type of a link with a flag, such as --inbound`,

@@ -5,7 +5,7 @@ import { failoverCondition } from '../../../api/link/failover.ts';
 import { acceptsInboundRequests, linkTypeOf, linkUserName } from '../../../api/link/link.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { printValue } from '../../shared/escape-console.ts';
+import { printValue } from '../../shared/sanitize-console.ts';
 import { createListCommand } from '../../shared/list-command.ts';
 import { formatObject, type Column } from '../../shared/output.ts';
 import type { OutputFlags } from '../../program/flags.ts';

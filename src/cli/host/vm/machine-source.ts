@@ -12,7 +12,7 @@ import { resourcePath, type Resource } from '../../../api/resource.ts';
 import { raceWithAbort } from '../../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../../base/sanitize-line.ts';
 import type { ListOptions } from '../../../runtime/cluster-api.ts';
-import { runRemote } from '../../../runtime/run-remote.ts';
+import { execInInstance } from '../../../runtime/exec-in-instance.ts';
 import { sendStreamingRequest } from '../../../runtime/send-streaming-request.ts';
 import { watchListUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
@@ -158,7 +158,7 @@ export async function readBootLog(
     },
   });
   const command = ['tail', `-n${maxLines}`, logFile].map((word) => `command=${encodeURIComponent(word)}`);
-  const isRead = await runRemote(endpoint, `${path}/exec?${command.join('&')}&stdout=true&stderr=true`, {
+  const isRead = await execInInstance(endpoint, `${path}/exec?${command.join('&')}&stdout=true&stderr=true`, {
     stdout: sink,
     stderr: sink,
   })

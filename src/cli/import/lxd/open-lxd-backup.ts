@@ -4,7 +4,7 @@ import { readText, type Entry } from '../../../base/tar/entry.ts';
 import { readEntries } from '../../../base/tar/read-entries.ts';
 import { findArchiveLayout } from './layout.ts';
 import { maxYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
-import { receiveStreams, requireReceiver } from './receive-streams.ts';
+import { convertOptimizedExport, requireReceiver } from './receive-streams.ts';
 import { splitDisks } from './split-disks.ts';
 
 export const lxdIndexEntry = 'backup/index.yaml';
@@ -33,7 +33,7 @@ export async function openLxdBackup(source: InputSource, indexText: string): Pro
       const plain =
         receiver === undefined
           ? entries
-          : receiveStreams({ ...reading, receiver, layout, signal: source.signal }, entries);
+          : convertOptimizedExport({ ...reading, receiver, layout, signal: source.signal }, entries);
       return await splitDisks(index, plain, reading);
     },
   };

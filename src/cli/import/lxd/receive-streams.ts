@@ -33,7 +33,7 @@ export function requireReceiver(optimizedFor: string, { isBlock }: ArchiveLayout
 }
 
 /** Converts the entries of an optimized export to those of a plain one. No stream is received unless the archive is complete. */
-export async function* receiveStreams(
+export async function* convertOptimizedExport(
   { receiver, layout, leaveOut, report, signal }: Receiving,
   entries: AsyncIterable<Entry>,
 ): AsyncGenerator<Entry> {

@@ -9,7 +9,7 @@ import {
   toName,
   volumeFlagSyntax,
   type NamedDevice,
-} from './docker-words.ts';
+} from './docker-flags.ts';
 import { configPatchFor } from '../../../lxd/instance-settings.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 

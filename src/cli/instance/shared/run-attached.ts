@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import { Transform } from 'node:stream';
 import type { ApiEndpoint } from '../../../runtime/api-connection.ts';
-import { runRemote, type RemoteProgram } from '../../../runtime/run-remote.ts';
+import { execInInstance, type RemoteProgram } from '../../../runtime/exec-in-instance.ts';
 
 export interface AttachOptions {
   /** Whether the program has a terminal, which is connected to ours. */
@@ -33,7 +33,11 @@ export async function runAttached(
   }
   const detached = Promise.withResolvers<number>();
   const typed = canDetach === true ? stdin.pipe(createDetachKeys(() => detached.resolve(0))) : stdin;
-  const program = await runRemote(endpoint, path, { stdout, stderr, ...(hasInput ? { stdin: typed } : {}) });
+  const program = await execInInstance(endpoint, path, {
+    stdout,
+    stderr,
+    ...(hasInput ? { stdin: typed } : {}),
+  });
   undo.defer(() => program.close());
   if (hasTerminal) undo.defer(followSize(program));
   for (const name of passedOn) {

@@ -2,7 +2,7 @@ import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { askForToken, findInitiator } from './find-initiator.ts';
 import { interfaceAddressOf } from './interface-address.ts';
-import { readPassphrase } from './passphrase.ts';
+import { normalizePassphrase } from './passphrase.ts';
 
 export interface DiscoverTokenOptions {
   /** The name of the new member. */
@@ -34,7 +34,7 @@ export async function discoverToken(options: DiscoverTokenOptions): Promise<stri
   });
   report(`Found ${initiator.name} at ${initiator.address}.`);
   const passphrase =
-    options.passphrase ?? readPassphrase(await askPassphrase('Passphrase shown there (four words)'));
+    options.passphrase ?? normalizePassphrase(await askPassphrase('Passphrase shown there (four words)'));
   if (passphrase === undefined) throw new UsageError('a passphrase is four words of five letters each');
   report(`Waiting for ${initiator.name} to accept this host…`);
   return askForToken(initiator, { passphrase, name, address, timeoutMs: sessionTimeout * 1_000 });

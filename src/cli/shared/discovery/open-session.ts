@@ -33,7 +33,7 @@ const onlineMs = 120_000;
 const lookEveryMs = 500;
 
 /** Shows a passphrase, and admits the hosts on the local network that know it. */
-export async function openSession(options: OpenSessionOptions): Promise<void> {
+export async function openJoinSession(options: OpenSessionOptions): Promise<void> {
   const { name, host, timeoutSeconds, expected, report } = options;
   const { passphrase = createPassphrase(), joinCommand = 'muster join --discover' } = options;
   const ended = new AbortController();

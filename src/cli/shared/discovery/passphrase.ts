@@ -21,7 +21,7 @@ function spell(value: number): string {
 }
 
 /** Normalizes typed input to lower-case words with single spaces. Dashes separate words too. Undefined if it is invalid. */
-export function readPassphrase(text: string): string | undefined {
+export function normalizePassphrase(text: string): string | undefined {
   const words = text
     .toLowerCase()
     .split(/[\s-]+/)

@@ -9,7 +9,7 @@ import { formatError } from '../format-error.ts';
 import { warnIfManagedByGit } from '../../instance/shared/warn-if-managed-by-git.ts';
 import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { formatYaml } from '../yaml.ts';
-import { printNote, readInput, type Input, type InputOptions } from './read-input.ts';
+import { printNote, readInputDocument, type Input, type InputOptions } from './read-input.ts';
 
 type Editable<Spec> = KubernetesObject & { readonly spec?: Spec | undefined };
 
@@ -27,7 +27,7 @@ export async function editObject<Spec extends object>(
       console.error('Nothing changed.');
       return;
     }
-    const read = await readInput(connection, resource, { ...options, input, stored: spec, whenBoth });
+    const read = await readInputDocument(connection, resource, { ...options, input, stored: spec, whenBoth });
     warnIfManagedByGit(await read.write(() => replace(connection, resource, stored, read)), 'changed');
     console.error(`${title} changed.`);
   };

@@ -47,7 +47,7 @@ const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const deadlineMs = 15_000;
 
 /** Reads a document in any of the forms that `edit` and `create` take, and prints the notes of its translation. */
-export async function readInput<Spec extends object>(
+export async function readInputDocument<Spec extends object>(
   connection: ClusterConnection,
   resource: Resource<KubernetesObject>,
   { input, form, stored, site, whenBoth = 'lxd' }: InputOptions<Spec>,

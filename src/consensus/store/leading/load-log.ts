@@ -34,7 +34,7 @@ export async function* loadRevisions(
 }
 
 /** Reads everything: the state at the floor, then the history above it. */
-export async function loadContent(
+export async function loadStateAndHistory(
   database: DatabaseConnection,
   options: { readonly floor: number; readonly seenMs: number; readonly signal: AbortSignal },
 ): Promise<StateContent> {

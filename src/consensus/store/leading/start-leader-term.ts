@@ -4,7 +4,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import type { DatabaseConnection } from '../../engine/database.ts';
 import { ConsensusError } from '../../consensus-error.ts';
-import { loadContent, loadRevisions } from './load-log.ts';
+import { loadStateAndHistory, loadRevisions } from './load-log.ts';
 import { revisionOf } from './log-table.ts';
 import { assertSchema, ensureSchema, readMeta } from './log-schema.ts';
 import type { CommittedRevision, StoreState } from '../state/store-state.ts';
@@ -46,7 +46,7 @@ export async function startLeaderTerm(
   if (!isGapless || newest < state.revision) {
     // This member lacks part of the retained history, which the leader must serve and compact, so reload everything.
     const seenMs = clock.monotonicMs();
-    state.install(await loadContent(database, { floor, seenMs, signal: deadline.signal }));
+    state.install(await loadStateAndHistory(database, { floor, seenMs, signal: deadline.signal }));
     return taken;
   }
   let loaded: CommittedRevision[] = [];

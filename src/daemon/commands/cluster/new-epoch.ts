@@ -7,7 +7,7 @@ import { createNodeId, decodePeer, peersPrefix } from '../../../consensus/member
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
 import { makeSoleVoter } from '../../../consensus/engine/helper-command.ts';
 import { writeDatabaseMarker } from '../../../consensus/recovery/database-mark.ts';
-import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
+import { planRecoveryEpoch } from '../../../consensus/recovery/recovery-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { quarantineDirectory } from '../../../consensus/recovery/quarantine-directory.ts';
 import { writeConfig, type MemberConfig } from '../../../membership/files/config.ts';
@@ -37,7 +37,7 @@ export async function startNewClusterEpoch(
     const range = (prefix: string) => state.range(prefix).entries;
     const stored = range(peersPrefix).map(({ value }) => edit(decodePeer(value)));
     const fresh = stored.map((peer) => ({ ...peer, id: peer.name === config.name ? id : createNodeId() }));
-    const plan = planEpoch(
+    const plan = planRecoveryEpoch(
       { get: (key) => state.get(key), range },
       { reason: 'recovered', peers: fresh, nowMs },
     );

@@ -13,7 +13,7 @@ import type { Peer } from '../../../consensus/membership/membership.ts';
 import { createNodeId } from '../../../consensus/membership/peer-entry.ts';
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
 import { writeDatabaseMarker } from '../../../consensus/recovery/database-mark.ts';
-import { planEpoch } from '../../../consensus/recovery/found-epoch.ts';
+import { planRecoveryEpoch } from '../../../consensus/recovery/recovery-epoch.ts';
 import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { requireAddress } from '../../../membership/client/address.ts';
@@ -30,7 +30,7 @@ import {
 import { findReleasePaths } from '../../run/paths.ts';
 import { printProgress } from '../../print-progress.ts';
 import { openStore } from '../../backup/open-store.ts';
-import { removeMember, writeMember } from '../../../membership/files/write-member.ts';
+import { removeMemberFiles, writeMemberFiles } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
 import { rewriteRestoredMembers } from './rewrite-restored-members.ts';
 import { resetRestoredObjects } from './reset-restored-objects.ts';
@@ -49,7 +49,7 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
     try {
       await restore(dataDir, store, flags, label);
     } catch (error) {
-      await removeMember(dataDir);
+      await removeMemberFiles(dataDir);
       await rm(dataDir.database, { recursive: true, force: true });
       throw error;
     }
@@ -128,7 +128,7 @@ async function restore(
     const find = (key: string) => entries.find((entry) => entry.key === key);
     const range = (prefix: string) => entries.filter(({ key }) => key.startsWith(prefix));
     const stored = { get: find, range };
-    const plan = planEpoch(stored, { reason: 'restored', peers: [self], nowMs });
+    const plan = planRecoveryEpoch(stored, { reason: 'restored', peers: [self], nowMs });
     await beginNewHistory([
       ...plan.operations,
       ...rewriteRestoredMembers(entries, self, nowMs),
@@ -150,7 +150,7 @@ async function restore(
     epoch,
     ...(listen === undefined ? {} : { listen }),
   };
-  await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
+  await writeMemberFiles(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);
   printProgress(
     `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );

@@ -17,7 +17,7 @@ const limits = { idleMs: 10_000, maxBytes: 65_536 };
  * Returns the digest that a public tag has now, or undefined if the registry does not tell. Docker Hub counts each GET of a manifest
  * against its rate limit, and skopeo cannot send a HEAD. No credentials are sent.
  */
-export async function headManifest(
+export async function fetchManifestDigest(
   { caBundle, named, url }: Registry,
   { repository, version }: Reference,
   signal: AbortSignal,

@@ -1,6 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { applicationFile, maxApplicationBytes, parseApplication } from '../../../api/instance/application.ts';
+import {
+  applicationFile,
+  maxApplicationBytes,
+  parseOciImageConfig,
+} from '../../../api/instance/application.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { asObject } from '../../../base/json-object.ts';
@@ -11,7 +15,7 @@ import { streamCommandOutput } from '../../exec/stream-command.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { inUserNamespace } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
-import { headManifest } from './head-manifest.ts';
+import { fetchManifestDigest } from './head-manifest.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
 import {
   openPullWorkspace,
@@ -109,7 +113,10 @@ async function findManifest(
   const known = resolved.get(key);
   if (known !== undefined) {
     using deadline = createDeadline(deps.clock, headMs, doing, signal);
-    if ((await headManifest(registry, reference, deadline.signal).catch(() => undefined)) === known.digest)
+    if (
+      (await fetchManifestDigest(registry, reference, deadline.signal).catch(() => undefined)) ===
+      known.digest
+    )
       return known.manifest;
   }
   await using workspace = await openPullWorkspace(deps, registry);
@@ -212,7 +219,7 @@ function describeImage(image: unknown, name: string, manifest: string) {
     throw new Error('it is not a Linux image');
   const { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal } = asObject(given);
   const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
-  parseApplication(kept);
+  parseOciImageConfig(kept);
   const config = JSON.stringify(kept);
   if (Buffer.byteLength(config) > maxApplicationBytes)
     throw new Error(`its command and environment have more than ${maxApplicationBytes} bytes`);

@@ -24,7 +24,11 @@ export async function listRemoteImages(
       'NotSupported',
       'a registry does not list its images; name one, such as nginx:latest',
     );
-  const request = (path: string) => ({ url: findFile(remote, path), isFresh: web.isFresh ?? false, signal });
+  const request = (path: string) => ({
+    url: resolveRemoteFilePath(remote, path),
+    isFresh: web.isFresh ?? false,
+    signal,
+  });
   const paths = await readIndex(web, request('streams/v1/index.json'));
   if (paths.length > maxLists)
     throw new HostError(
@@ -39,7 +43,7 @@ export async function listRemoteImages(
 /**
  * Resolves a path from a remote's list. It must be below the remote's URL, so that a list cannot direct requests elsewhere.
  */
-export function findFile({ metadata, spec }: ImageRemote, path: string): string {
+export function resolveRemoteFilePath({ metadata, spec }: ImageRemote, path: string): string {
   const url = URL.parse(path, directoryUrl(spec.url).href);
   if (url !== null && isUnderBaseUrl(url, spec.url)) return url.href;
   throw new HostError('NotSupported', `reading remote ${metadata.name}: "${path}" is not below ${spec.url}`);

@@ -6,7 +6,7 @@ import { listReferences, type SecretOrConfigMapRef } from '../../../api/instance
 import { formatKey, keyOf, type Resource } from '../../../api/resource.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Informer } from '../../../runtime/informer.ts';
-import { resolveInputs, type ResolvedInputs } from './resolve-inputs.ts';
+import { resolveEnvAndFileInputs, type ResolvedInputs } from './resolve-inputs.ts';
 
 type InformerFactory = (
   resource: Resource<ConfigMap | Secret>,
@@ -26,7 +26,7 @@ interface Watch {
 const firstReadMs = 3_000;
 
 /** Watches each Secret and ConfigMap that this member's instances reference, by name: a member may read no others. */
-export class InputSources {
+export class SecretAndConfigMapWatches {
   /** Called with the key of an instance when one of its sources changes. */
   onChange: (key: string) => void = () => undefined;
   readonly #createInformer: InformerFactory;
@@ -52,7 +52,7 @@ export class InputSources {
     for (const { users } of watches) users.add(key);
     this.release(key, watches);
     await Promise.all([...watches].map(({ settled }) => settled));
-    return resolveInputs(fields, ({ kind, name }) => {
+    return resolveEnvAndFileInputs(fields, ({ kind, name }) => {
       const watch = this.#watches.get(`${kind}/${namespace}/${name}`);
       return watch?.isSynced === true ? watch.informer.get(formatKey({ namespace, name })) : 'unknown';
     });

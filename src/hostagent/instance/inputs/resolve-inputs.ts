@@ -11,7 +11,9 @@ import { mebibyte } from '../../../base/sizes.ts';
 import type { InputFile, InputValues } from '../driver.ts';
 
 /** Returns undefined if the object does not exist, and `unknown` if this member could not read it yet. */
-export type GetSource = (reference: SecretOrConfigMapRef) => ConfigMap | Secret | 'unknown' | undefined;
+export type GetSecretOrConfigMap = (
+  reference: SecretOrConfigMapRef,
+) => ConfigMap | Secret | 'unknown' | undefined;
 
 export interface ResolvedInputs {
   /** The resolved values, without the parts that could not be resolved. */
@@ -40,7 +42,10 @@ class InputError extends Error {
 }
 
 /** Computes what an instance gets from its fields. A problem in one part does not hold up changes to the others. */
-export function resolveInputs(fields: InputFields, getSource: GetSource): ResolvedInputs {
+export function resolveEnvAndFileInputs(
+  fields: InputFields,
+  getSource: GetSecretOrConfigMap,
+): ResolvedInputs {
   const problems: InputError[] = [];
   const attempt = <T>(resolve: () => T): T | undefined => {
     try {
@@ -73,7 +78,7 @@ export function resolveInputs(fields: InputFields, getSource: GetSource): Resolv
 
 function resolveEnvironment(
   { env = [], envFrom = [] }: InputFields,
-  getSource: GetSource,
+  getSource: GetSecretOrConfigMap,
 ): Record<string, string> {
   const variables = new Map<string, string>();
   let bytes = 0;
@@ -120,7 +125,10 @@ function describeExcess(name: string): InputError {
   return new InputError(`env and envFrom exceed the limit of 96KiB at ${name}; use files for large values`);
 }
 
-function resolveSeed(cloudInit: InstanceCloudInit, getSource: GetSource): NonNullable<InputValues['seed']> {
+function resolveSeed(
+  cloudInit: InstanceCloudInit,
+  getSource: GetSecretOrConfigMap,
+): NonNullable<InputValues['seed']> {
   const files = cloudInitSeedFields.flatMap(([field, file]) => {
     const from = cloudInit[`${field}From`];
     const text = from && readText(readReference(from), getSource);
@@ -138,7 +146,7 @@ function resolveSeed(cloudInit: InstanceCloudInit, getSource: GetSource): NonNul
   };
 }
 
-function readSshKeys(reference: SecretOrConfigMapRef, getSource: GetSource): string {
+function readSshKeys(reference: SecretOrConfigMapRef, getSource: GetSecretOrConfigMap): string {
   const text = readText(reference, getSource) ?? '';
   const index = text.split('\n').findIndex((line) => !sshKeyLine.test(line));
   if (index < 0) return text;
@@ -150,7 +158,7 @@ function readSshKeys(reference: SecretOrConfigMapRef, getSource: GetSource): str
 /** Resolves the instance's files, and subtracts them from the remaining `capacity`. */
 function resolveFiles(
   entries: readonly InstanceFile[],
-  getSource: GetSource,
+  getSource: GetSecretOrConfigMap,
   capacity: { bytes: number; count: number },
 ): readonly InputFile[] {
   const files = new Map<string, InputFile>();
@@ -176,7 +184,7 @@ function resolveFiles(
   return [...files.values()];
 }
 
-function readText(reference: SecretOrConfigMapRef, getSource: GetSource): string | undefined {
+function readText(reference: SecretOrConfigMapRef, getSource: GetSecretOrConfigMap): string | undefined {
   const content = pickKey(reference, readKeys(reference, getSource));
   return content && toText(reference, content);
 }
@@ -186,7 +194,10 @@ function toText(reference: SecretOrConfigMapRef, content: Buffer): string {
   throw new InputError(`${describe(reference)} is not UTF-8 text without NUL; use files for binary data`);
 }
 
-function readKeys(reference: SecretOrConfigMapRef, getSource: GetSource): ReadonlyMap<string, Buffer> {
+function readKeys(
+  reference: SecretOrConfigMapRef,
+  getSource: GetSecretOrConfigMap,
+): ReadonlyMap<string, Buffer> {
   const { kind, name, optional } = reference;
   const source = getSource(reference);
   if (source === 'unknown')

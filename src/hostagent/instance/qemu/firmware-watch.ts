@@ -9,7 +9,7 @@ const firmwareMs = 180_000;
 const answerMs = 1_000;
 
 /** Detects a VM whose firmware hangs. That prints nothing, and QEMU reports such a VM as running. */
-export class FirmwareWatch {
+export class FirmwareHangDetector {
   readonly #clock: Clock;
   readonly #monitor: Pick<QmpMonitor, 'ask'>;
   #watched: { readonly atMs: number; sinceMs: number; state: 'booted' | 'hung' | 'unknown' } | undefined;

@@ -22,7 +22,7 @@ import { writeConfigDrive, agentProgram, buildAgentScripts, writeIso } from './g
 import { firmwareOf } from './hardware/board.ts';
 import { guestFiles } from './hardware/fixed-devices.ts';
 import { hasAgentLoader } from './hardware/version.ts';
-import { machineSettings, makeCgroup } from './machine-cgroup.ts';
+import { buildVmCgroupSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
@@ -104,7 +104,7 @@ export async function launchMachine(
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];
 
   const cgroups = await cgroup.whileStarting(() => makeCgroup(`${cgroup.of(spec.name)}/${payloadCgroup}`));
-  await applyCgroupSettings(cgroups, [], machineSettings(spec.limits, host));
+  await applyCgroupSettings(cgroups, [], buildVmCgroupSettings(spec.limits, host));
   await applyCombinedLimits(await cgroup.list(cgroups.map((place) => dirname(place))), host.share);
   const places = [
     `--home=${home}`,

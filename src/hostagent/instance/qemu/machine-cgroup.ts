@@ -72,7 +72,10 @@ export async function removeMachineCgroup(
 }
 
 /** Returns the cgroup limits for QEMU. QEMU itself enforces the CPU count and the disk's I/O rates. */
-export function machineSettings(limits: InstanceLimits, host: CgroupHostFacts): readonly CgroupSetting[] {
+export function buildVmCgroupSettings(
+  limits: InstanceLimits,
+  host: CgroupHostFacts,
+): readonly CgroupSetting[] {
   const { cpuCount: _cpus, diskRead: _read, diskWrite: _write, ...others } = limits;
   const memoryBytes = Math.ceil(sizeOf(limits).memoryMib * (1 + overheadShare) + overheadMib) * mebibyte;
   return limitsToCgroupSettings({ ...others, memoryBytes }, host);

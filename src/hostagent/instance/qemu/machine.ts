@@ -18,10 +18,10 @@ import { findLiveApplicableSpec } from '../backend/machine-changes.ts';
 import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';
 import { diskFreezeLimitMs } from '../backend/freeze-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
-import { FirmwareWatch } from './firmware-watch.ts';
+import { FirmwareHangDetector } from './firmware-watch.ts';
 import { GuestAgent } from './guest/guest-agent.ts';
 import { killVm, launchMachine } from './launch-machine.ts';
-import { machineSettings, removeMachineCgroup } from './machine-cgroup.ts';
+import { buildVmCgroupSettings, removeMachineCgroup } from './machine-cgroup.ts';
 import { assignSlots, nicsOf } from './machine-shape.ts';
 import {
   readMachineState,
@@ -64,7 +64,7 @@ export class Machine {
   readonly tools: MachineTools;
   readonly #name: string;
   readonly #files: GuestFiles;
-  readonly #firmware: FirmwareWatch;
+  readonly #firmware: FirmwareHangDetector;
   readonly #mounts: GuestMounts;
   #qemuAgent: QemuAgent | undefined;
   #state: MachineState | undefined;
@@ -84,7 +84,7 @@ export class Machine {
     this.departure = new OutgoingMigration(this.tools);
     this.inputs = new SecretFilesTmpfs(home);
     this.#files = new GuestFiles(deps.clock, this.agent);
-    this.#firmware = new FirmwareWatch(deps.clock, this.tools.monitor);
+    this.#firmware = new FirmwareHangDetector(deps.clock, this.tools.monitor);
     this.#mounts = new GuestMounts(deps.clock, this.agent, this.#files, () => this.#state?.start?.spec);
     this.agent.onUp = () => {
       this.#files.repeat();
@@ -325,7 +325,11 @@ export class Machine {
     if (run === undefined) return;
     const { cgroups, spec } = run.start;
     const { limits } = findLiveApplicableSpec(spec, run.spec).spec;
-    await applyCgroupSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
+    await applyCgroupSettings(
+      cgroups,
+      buildVmCgroupSettings(spec.limits, host),
+      buildVmCgroupSettings(limits, host),
+    );
     this.departure.forget();
     // A mirror that is left from a move under an earlier musterd would prevent the disk from growing.
     await abortSending(this.tools);

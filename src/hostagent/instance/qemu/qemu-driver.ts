@@ -27,9 +27,9 @@ import type {
 } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectSocketInDirectory } from './connect-socket-in-directory.ts';
-import { listHelpers } from './devices/list-helpers.ts';
+import { listVmHelperProcesses } from './devices/list-helpers.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
-import { machineSettings } from './machine-cgroup.ts';
+import { buildVmCgroupSettings } from './machine-cgroup.ts';
 import { nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
@@ -155,12 +155,12 @@ class QemuDriver implements MachineDriver {
     const start = (await machine.findRun())?.start;
     if (start === undefined) return undefined;
     const { commands, home, host } = machine.tools;
-    const helpers = await listHelpers(home, start.spec.devices);
+    const helpers = await listVmHelperProcesses(home, start.spec.devices);
     const onEnd = (): void => enforcedHostStateOf(commands).listener?.onKept(name);
     for (const { pid } of helpers) if (pid !== 0) this.#processes.watch(pid, { onEnd });
     return {
       cgroups: start.cgroups,
-      limits: machineSettings(start.spec.limits, host),
+      limits: buildVmCgroupSettings(start.spec.limits, host),
       mounts: new Map(),
       helpers,
     };

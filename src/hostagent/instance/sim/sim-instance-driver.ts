@@ -186,13 +186,13 @@ function readAddresses({ instances, networks }: SimHost, name: string): readonly
   return nics.flatMap((nic) => {
     const network = networks.get(nic.network ?? nic.bridge ?? '');
     if (network?.gateway === undefined) return [];
-    const address = network.hosts[nic.id]?.ipv4Address ?? leaseOf(network.gateway, nic);
+    const address = network.hosts[nic.id]?.ipv4Address ?? simulatedDhcpAddressOf(network.gateway, nic);
     return [{ interface: nic.name, family: 'inet' as const, address }];
   });
 }
 
 /** Returns the same address for the same MAC address, as a DHCP server would. */
-export function leaseOf(gateway: string, { hwaddr }: Pick<NicSpec, 'hwaddr'>): string {
+export function simulatedDhcpAddressOf(gateway: string, { hwaddr }: Pick<NicSpec, 'hwaddr'>): string {
   const [first, second, third] = gateway.split('.');
   const last = 2 + ((createHash('sha256').update(hwaddr).digest()[0] ?? 0) % 250);
   return `${first ?? ''}.${second ?? ''}.${third ?? ''}.${last}`;

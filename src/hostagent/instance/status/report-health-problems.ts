@@ -37,7 +37,7 @@ export function reportHealthProblems(
 const requested: ReadonlySet<string> = new Set(['Draining', 'Frozen', 'Stopping']);
 
 /** Records an Event when a running instance stops serving, and when it serves again. */
-export function recordReadiness(
+export function recordReadinessEvent(
   { events, health }: PickTools<'events' | 'health'>,
   before: Instance,
   after: Instance,

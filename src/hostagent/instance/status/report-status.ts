@@ -37,7 +37,7 @@ import {
   explainLifecycle,
   type InstanceFacts,
 } from './instance-status.ts';
-import { recordReadiness, reportHealthProblems } from './report-health-problems.ts';
+import { recordReadinessEvent, reportHealthProblems } from './report-health-problems.ts';
 import { buildServingCondition, findRestartForNetwork, networkRestartRecheckMs } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
@@ -122,7 +122,7 @@ export async function reportStatus(
   setAgentCondition(draft, status, 'Ready', ready, clock.now());
   reportHealthProblems(deps, pass, draft);
   pass.stored = await commitReport(deps, stored, draft, signal);
-  recordReadiness(deps, stored, pass.stored);
+  recordReadinessEvent(deps, stored, pass.stored);
   recordStop(deps, stored, report.state);
   const livenessMs = recordLivenessFailure(deps, pass) ? 0 : (pass.livenessRecheckMs ?? Infinity);
   return Math.min(

@@ -2,7 +2,7 @@ import { canonicalIp } from '../../../base/net/canonical-ip.ts';
 import { containsSubnet, hostOfCidr } from '../../../base/net/subnets.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Ipv4Spec, NetworkHost, NetworkSpec } from '../driver.ts';
-import { deriveIpv6 } from '../../../base/net/eui64.ts';
+import { deriveSlaacAddress } from '../../../base/net/eui64.ts';
 import {
   countRanges,
   formatIpv4,
@@ -145,7 +145,7 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
   const isHandedOut = reserved !== undefined && ipv6?.isStateful === true;
   const found = [
     reserved && canonicalIp(reserved),
-    isHandedOut ? undefined : deriveIpv6(ipv6?.address, hwaddr),
+    isHandedOut ? undefined : deriveSlaacAddress(ipv6?.address, hwaddr),
   ];
   return [...new Set(found.filter((address) => address !== undefined))];
 }

@@ -21,7 +21,7 @@ import type {
 import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forwarding.ts';
 import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
 import { networkInterfaceName } from '../names.ts';
-import { createPortGuard, type PortGuard } from '../port-guard.ts';
+import { createNicPortFilter, type NicPortFilter } from '../port-filter.ts';
 import {
   buildBlockedPort,
   buildUnfilteredPortRules,
@@ -51,14 +51,14 @@ export interface BridgeDriverDeps {
   readonly clock: Clock;
   /** This driver's own directory. dnsmasq must be able to read it after dropping root. */
   readonly directory: string;
-  /** Holds the rules that each interface gets when it appears: see `PortGuard`. */
+  /** Holds the rules that each interface gets when it appears: see `NicPortFilter`. */
   readonly portsDirectory: string;
 }
 
 /** A Linux bridge with its own subnet, with nftables for NAT, and dnsmasq for DHCP and DNS. */
 export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
-  const ports = createPortGuard(commands, deps.portsDirectory);
+  const ports = createNicPortFilter(commands, deps.portsDirectory);
   const routing = new PortRoutes(commands, deps.portsDirectory);
   const books = new Map<string, () => Promise<AddressAllocator>>();
   const services = new Map<string, DnsmasqProcess>();
@@ -137,7 +137,7 @@ interface BridgeTools {
   readonly directory: string;
   readonly dnsmasq: DnsmasqProcess;
   readonly policies: BridgePolicies;
-  readonly ports: PortGuard;
+  readonly ports: NicPortFilter;
   readonly routing: PortRoutes;
   /** There is one address book per network, so that concurrent callers see each other's assignments. */
   readonly openBook: () => Promise<AddressAllocator>;

@@ -4,7 +4,7 @@ import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
 import { ignoreAdvertisements } from '../forwarding.ts';
 import type { Link } from '../list-links.ts';
-import { networkHwaddr } from '../names.ts';
+import { gatewayHwaddr } from '../names.ts';
 import { bridgeGroup } from '../nft-table.ts';
 import { findBridge, linkAlias, parseLinks, type LinkObservation, type LinkSpec } from './bridge-output.ts';
 
@@ -57,7 +57,7 @@ export function findLink(
   links: readonly Link[],
   { interface: name, uid, takenInterfaces }: NetworkRef,
 ): LinkObservation | undefined {
-  const link = findBridge(links, name, uid, networkHwaddr(uid));
+  const link = findBridge(links, name, uid, gatewayHwaddr(uid));
   return link && { ...link, ports: link.ports.filter((port) => takenInterfaces.includes(port)) };
 }
 
@@ -80,7 +80,7 @@ export async function ensureBridgeLink(
   };
   if (found === undefined) await widenNeighbourTable(commands, signal);
   // The MAC address is set at creation, because that is how an interrupted creation is recognized.
-  const create = `link add dev ${network.interface} address ${networkHwaddr(network.uid)} type bridge`;
+  const create = `link add dev ${network.interface} address ${gatewayHwaddr(network.uid)} type bridge`;
   const lines = [...(found === undefined ? [create] : []), ...configureLines(network, wanted, found)];
   const text = lines.map((line) => `${line}\n`).join('');
   await commands.run({ program: 'ip', args: ['-batch', '-'], input: { kind: 'text', text } }, signal);

@@ -12,7 +12,7 @@ const dhcpPorts = { ipv4: 67, ipv6: 547 } as const;
 const dnsPort = 53;
 
 /** Describes which of a bridge's traffic other firewalls drop, and how to fix that. Returns undefined if they drop none. */
-export function describeObstacles(tables: readonly Table[], network: Subject): string | undefined {
+export function describeBlockingFirewalls(tables: readonly Table[], network: Subject): string | undefined {
   const said = tables.flatMap((table) => {
     const dropped = table.families
       .flatMap((family) => listNeeds(network, family))

@@ -4,10 +4,13 @@ import type { NetworkSpec } from '../driver.ts';
 import { parseIptables } from './parse-iptables.ts';
 import { parseForeignTables, parseNftTable } from './parse-nft.ts';
 import type { Table } from './ruleset.ts';
-import { describeObstacles } from './describe-obstacles.ts';
+import { describeBlockingFirewalls } from './describe-obstacles.ts';
 
 /** Returns undefined if no other firewall is found to block the bridge. */
-export type FindObstacles = (network: NetworkSpec, signal: AbortSignal) => Promise<string | undefined>;
+export type FindBlockingFirewalls = (
+  network: NetworkSpec,
+  signal: AbortSignal,
+) => Promise<string | undefined>;
 
 // The cache time: slightly less than a network's resync interval, so that instance changes do not cause more reads.
 const freshMs = 55_000;
@@ -17,12 +20,12 @@ const legacy = [
 ] as const;
 
 /** Only reads: the rules of other firewalls are never changed. */
-export function createObstacleFinder(commands: CommandRunner, clock: Clock): FindObstacles {
+export function createBlockingFirewallFinder(commands: CommandRunner, clock: Clock): FindBlockingFirewalls {
   let last: { readonly atMs: number; readonly tables: readonly Table[] } | undefined;
   return async (network, signal) => {
     if (last === undefined || clock.monotonicMs() - last.atMs > freshMs)
       last = { atMs: clock.monotonicMs(), tables: await readTables(commands, signal) };
-    return describeObstacles(last.tables, network);
+    return describeBlockingFirewalls(last.tables, network);
   };
 }
 

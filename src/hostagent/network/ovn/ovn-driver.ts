@@ -10,7 +10,7 @@ import { listTables } from '../../ovn/host-network.ts';
 import { formatExternalIds, integrationBridge, type Switch } from '../../ovn/open-switch.ts';
 import type { OvnHost } from '../../ovn/ovn-host.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
-import { createPortGuard } from '../port-guard.ts';
+import { createNicPortFilter } from '../port-filter.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
 import { loadRules } from '../nft-table.ts';
 import { listLinks } from '../list-links.ts';
@@ -88,7 +88,7 @@ class OvnPorts {
 
   constructor(deps: OvnDriverDeps) {
     this.#deps = deps;
-    this.#guard = createPortGuard(deps.ovn.tools.commands, deps.portsDirectory);
+    this.#guard = createNicPortFilter(deps.ovn.tools.commands, deps.portsDirectory);
   }
 
   directoryOf({ name }: NetworkRef): string {

@@ -12,7 +12,7 @@ import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
 import { isOwnedByOtherNetwork, networkOwnerCommentOf } from '../network-mark.ts';
 import { dropTable } from '../nft-table.ts';
-import { createPortGuard, type PortGuard } from '../port-guard.ts';
+import { createNicPortFilter, type NicPortFilter } from '../port-filter.ts';
 import { buildBlockedPort, buildUnfilteredPortRules, buildPortRules } from '../port-rules.ts';
 import {
   portScriptCommand,
@@ -44,12 +44,12 @@ interface Deps {
 export class ParentNics {
   readonly #type: ParentType;
   readonly #deps: Deps;
-  readonly #guard: PortGuard;
+  readonly #guard: NicPortFilter;
 
   constructor(type: ParentType, deps: Deps) {
     this.#type = type;
     this.#deps = deps;
-    this.#guard = createPortGuard(deps.commands, deps.portsDirectory);
+    this.#guard = createNicPortFilter(deps.commands, deps.portsDirectory);
   }
 
   list(network: NetworkRef): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { listPaths } from '../../../../src/apiserver/managed-fields/sets/field-set.ts';
 import { formatPath } from '../../../../src/apiserver/managed-fields/sets/path-element.ts';
-import { checkConfiguration } from '../../../../src/apiserver/managed-fields/typed/check-configuration.ts';
+import { findApplyProblems } from '../../../../src/apiserver/managed-fields/typed/check-configuration.ts';
 import { compareValues } from '../../../../src/apiserver/managed-fields/typed/compare-values.ts';
 import { fieldSetOf } from '../../../../src/apiserver/managed-fields/typed/field-set-of.ts';
 import { typeOf, typeOfObject } from '../../../../src/apiserver/managed-fields/typed/field-type.ts';
@@ -171,7 +171,7 @@ describe('apiserver/managed-fields/typed check', () => {
   ];
   for (const { value, want } of cases) {
     it(`reports for ${JSON.stringify(value)}: ${want[0] ?? 'nothing'}`, () => {
-      assert.deepEqual(checkConfiguration(value, typeOf(schema)), want);
+      assert.deepEqual(findApplyProblems(value, typeOf(schema)), want);
     });
   }
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isApiError } from '../../../../src/api/api-error.ts';
 import { createObjectCodec } from '../../../../src/apiserver/registry/object-codec.ts';
 import {
-  checkEnvelope,
+  validateBeforeSchema,
   generateName,
   prepareCreate,
   prepareUpdate,
@@ -143,14 +143,14 @@ describe('apiserver/registry/prepare-object', () => {
   for (const { name, object, want } of envelopes) {
     it(`refuses ${name}`, () => {
       assert.throws(
-        () => checkEnvelope(buildResourceKind(), object),
+        () => validateBeforeSchema(buildResourceKind(), object),
         (error) => isApiError(error) && error.code === want,
       );
     });
   }
 
   it('fills in the type of a built-in kind', () => {
-    const { apiVersion, kind } = checkEnvelope(buildResourceKind({ builtIn: true }), {});
+    const { apiVersion, kind } = validateBeforeSchema(buildResourceKind({ builtIn: true }), {});
     assert.deepEqual([apiVersion, kind], ['x.io/v1', 'Foo']);
   });
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseCandidate } from '../../../../src/consensus/peer/choose-candidate.ts';
+import { chooseMemberToAskForLeader } from '../../../../src/consensus/peer/choose-candidate.ts';
 
 const peers = ['self', 'spare', 'other', 'v1', 'v2', 'v3'].map((name) => ({
   id: name,
@@ -20,7 +20,7 @@ function listRound(failedRounds: number, clues = {}, hint?: string, voters = ['v
   };
   const known = { successor: undefined, told: undefined, lost: 'v1', ...clues };
   const tried = new Set<string>();
-  const next = () => chooseCandidate(deps, known, { tried, failedRounds });
+  const next = () => chooseMemberToAskForLeader(deps, known, { tried, failedRounds });
   for (let peer = next(); peer !== undefined; peer = next()) tried.add(peer.id);
   return [...tried];
 }

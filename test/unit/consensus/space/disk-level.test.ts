@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 
-import { describeDisk, evaluateDisk, type DiskLevel } from '../../../../src/consensus/space/disk-level.ts';
+import {
+  describeFreeSpace,
+  evaluateDisk,
+  type DiskLevel,
+} from '../../../../src/consensus/space/disk-level.ts';
 
 const mebibyte = 1024 * 1024;
 const evaluate = (free: number, before: DiskLevel, snapshot = 0): DiskLevel =>
@@ -38,7 +42,7 @@ describe('consensus/space/disk-level', () => {
   it('is reported in rounded figures', () => {
     const report = (free: number, reserve: number): string => {
       const bytes = { freeBytes: free * mebibyte, reserveBytes: reserve * mebibyte };
-      return describeDisk(evaluateDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));
+      return describeFreeSpace(evaluateDisk({ ...bytes, snapshotBytes: 0 }, 'ok'));
     };
     assert.equal(report(30.7, 32), '30 MiB left where the database needs 64 MiB');
     const full = '12 MiB left where the database needs 64 MiB, and 8 MiB reserved for deletions';

@@ -5,7 +5,7 @@ import type { LiveTransferReport, LiveTransferRequest } from '../../../../src/ap
 import { describeError } from '../../../../src/base/describe-error.ts';
 import { moveLive } from '../../../../src/controllers/transfer/move-live.ts';
 import type { TransferContext } from '../../../../src/controllers/transfer/transfer-context.ts';
-import { TransferEndpoint } from '../../../../src/controllers/transfer/side.ts';
+import { TransferEndpoint } from '../../../../src/controllers/transfer/transfer-endpoint.ts';
 import { findLiveMoveBlocker, withHwaddrs } from '../../../../src/reconcilers/transfer/live.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
 import { answerWith } from '../../../support/controllers/answer-with.ts';

@@ -6,7 +6,7 @@ import {
   volumeName,
 } from '../../../../src/hostagent/instance/names.ts';
 import {
-  networkHwaddr,
+  gatewayHwaddr,
   networkInterfaceName,
   networkLabel,
 } from '../../../../src/hostagent/network/names.ts';
@@ -34,7 +34,7 @@ describe('hostagent/instance/names', () => {
     assert.match(nicHwaddr('u', 'eth0'), /^00:16:3e(:[0-9a-f]{2}){3}$/);
     assert.equal(nicHwaddr('u', 'eth0'), nicHwaddr('u', 'eth0'));
     assert.notEqual(nicHwaddr('u', 'eth0'), nicHwaddr('v', 'eth0'));
-    assert.match(networkHwaddr('u'), /^00:16:3e(:[0-9a-f]{2}){3}$/);
+    assert.match(gatewayHwaddr('u'), /^00:16:3e(:[0-9a-f]{2}){3}$/);
   });
 
   it('never reuses the volume name of an earlier instance with the same name', () => {

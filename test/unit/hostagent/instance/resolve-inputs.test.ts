@@ -3,7 +3,7 @@ import type { ConfigMap } from '../../../../src/api/builtin.ts';
 import type { InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import { expandWithExistingProfiles } from '../../../../src/api/instance/expand-instance.ts';
 import type { InputFields } from '../../../../src/api/instance/inputs.ts';
-import { resolveInputs } from '../../../../src/hostagent/instance/inputs/resolve-inputs.ts';
+import { resolveEnvAndFileInputs } from '../../../../src/hostagent/instance/inputs/resolve-inputs.ts';
 
 const head = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'any' } };
 const encode = (value: Buffer | string): string => Buffer.from(value).toString('base64');
@@ -18,7 +18,7 @@ const sources: Readonly<Record<string, ConfigMap | 'unknown'>> = {
   'ConfigMap/db': { ...head, data: { B: 'plain' }, binaryData: { C: encode('c') } },
 };
 const resolve = (fields: InputFields) =>
-  resolveInputs(fields, ({ kind, name }) => sources[`${kind}/${name}`]);
+  resolveEnvAndFileInputs(fields, ({ kind, name }) => sources[`${kind}/${name}`]);
 const keyOf = (name: string, key: string, optional = false) => ({ secretKeyRef: { name, key, optional } });
 const envOf = (...words: Parameters<typeof keyOf>) => ({ env: [{ name: 'X', valueFrom: keyOf(...words) }] });
 

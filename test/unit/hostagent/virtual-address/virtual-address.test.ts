@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseLink } from '../../../../src/hostagent/virtual-address/virtual-address-agent.ts';
+import { chooseInterface } from '../../../../src/hostagent/virtual-address/virtual-address-agent.ts';
 import { renderKeepalived } from '../../../../src/hostagent/virtual-address/keepalived-config.ts';
 import { parseLinks } from '../../../../src/hostagent/virtual-address/keepalived-driver.ts';
 
@@ -28,7 +28,7 @@ describe('virtual address: the interface', () => {
   ];
   for (const [address, wanted, expected] of cases) {
     it(`is selected for ${address}${wanted === undefined ? '' : ` where ${wanted} is wanted`}`, () => {
-      const choice = chooseLink(address, wanted, links);
+      const choice = chooseInterface(address, wanted, links);
       if (typeof expected === 'string') assert.deepEqual(choice, { link: expected });
       else assert.match('problem' in choice ? choice.problem : '', expected);
     });

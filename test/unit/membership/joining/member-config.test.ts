@@ -4,7 +4,7 @@ import { storagePools } from '../../../../src/api/generated/resources.ts';
 import { applyMemberConfig } from '../../../../src/membership/joining/apply-member-config.ts';
 import {
   findMemberConfigProblem,
-  listQuestions,
+  listMemberConfigQuestions,
   networkMembersWithConfig,
   poolMembersWithConfig,
 } from '../../../../src/membership/joining/member-config.ts';
@@ -23,7 +23,7 @@ function entry(differences: Partial<MemberConfigEntry> = {}): MemberConfigEntry 
 
 describe('membership/joining/member-config', () => {
   it('prompts for the member-specific keys that are set on the responding member, sorted', () => {
-    assert.deepEqual(listQuestions(targets, 'n1'), [
+    assert.deepEqual(listMemberConfigQuestions(targets, 'n1'), [
       {
         entity: 'network',
         name: 'front',
@@ -39,14 +39,16 @@ describe('membership/joining/member-config', () => {
         description: '"source" property for storage pool "local"',
       },
     ]);
-    assert.deepEqual(listQuestions(targets, 'n2'), []);
+    assert.deepEqual(listMemberConfigQuestions(targets, 'n2'), []);
   });
 
   it('prompts for the source of a file-backed pool, and for a parent interface that all members share', () => {
     const inFile = buildPool('fast', { spec: { driver: 'btrfs' } });
     const lan = buildNetwork('lan', { spec: { type: 'host-bridge', parent: 'br0' } });
     assert.deepEqual(
-      listQuestions({ pools: [inFile], networks: [lan] }, 'n1').map(({ key, value }) => `${key}=${value}`),
+      listMemberConfigQuestions({ pools: [inFile], networks: [lan] }, 'n1').map(
+        ({ key, value }) => `${key}=${value}`,
+      ),
       ['parent=br0', 'source='],
     );
   });

@@ -17,7 +17,7 @@ import {
   teardownStep,
   createCephKeysStep,
   listDeletionBlockers,
-} from '../../../../src/reconcilers/ceph/life.ts';
+} from '../../../../src/reconcilers/ceph/lifecycle.ts';
 import { chooseMonitorsStep } from '../../../../src/reconcilers/ceph/monitors.ts';
 import { rollingRestartStep } from '../../../../src/reconcilers/ceph/restarts.ts';
 import {

@@ -8,7 +8,7 @@ import {
   claimsOfNetwork,
   claimsOfPort,
 } from '../../../../src/reconcilers/network/claims.ts';
-import { portAllocationStep } from '../../../../src/reconcilers/network/port-allocation.ts';
+import { nicAddressAllocationStep } from '../../../../src/reconcilers/network/port-allocation.ts';
 import { listDesiredPorts } from '../../../../src/reconcilers/network/desired-ports.ts';
 import { buildInstance, buildNetwork, runStep } from '../../../support/build-objects.ts';
 
@@ -40,7 +40,7 @@ function openWorld(network = buildFabric()) {
   const claims = new AllocationRegistry();
   claims.set('lan', claimsOfNetwork(network));
   const allocate = (port: Draft<NetworkPort>, seen: readonly string[] = []) =>
-    runStep(portAllocationStep, port, {
+    runStep(nicAddressAllocationStep, port, {
       claims,
       getNetwork: () => network,
       listNetworks: () => [network],

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import {
   applicationFile,
   maxApplicationBytes,
-  parseApplication,
+  parseOciImageConfig,
   type Application,
 } from '../../../../api/instance/application.ts';
 import { findReleaseRoot } from '../../../../base/release-root.ts';
@@ -41,7 +41,7 @@ async function readApplication(
     throw error;
   });
   try {
-    return text === undefined ? undefined : parseApplication(JSON.parse(text));
+    return text === undefined ? undefined : parseOciImageConfig(JSON.parse(text));
   } catch {
     // The parse error is omitted, because a user who may read the status need not be allowed to read the disk.
     throw new HostError('NotSupported', `reading /${applicationFile}: it is damaged; rebuild the instance`);

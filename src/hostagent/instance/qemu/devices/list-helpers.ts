@@ -5,7 +5,7 @@ import { readText } from '../../../exec/read-text.ts';
 import type { DeviceHelperProcess } from '../../driver.ts';
 
 /** Finds the processes that serve a VM's devices, each by the lock that it holds. See `native/muster-vm/helper.c`. */
-export async function listHelpers(
+export async function listVmHelperProcesses(
   home: string,
   devices: readonly DeviceSpec[],
 ): Promise<readonly DeviceHelperProcess[]> {

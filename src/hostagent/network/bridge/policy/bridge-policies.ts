@@ -23,7 +23,7 @@ import {
   expectNetfilterAndHairpin,
 } from './bridge-switches.ts';
 import {
-  buildScript,
+  buildNftUpdateScript,
   nftListContentsArgs,
   emptyPolicyTables,
   parseContents,
@@ -203,7 +203,7 @@ export class BridgePolicies {
       await commands.run({ program: 'nft', args: nftListContentsArgs }, signal),
       bridge,
     );
-    const text = buildScript(bridge, tables, present);
+    const text = buildNftUpdateScript(bridge, tables, present);
     await enforcedNftTablesOf(commands).replace(text, signal, buildReplaceTablesScript(bridge, tables));
     if (!text.includes('delete table bridge ')) return;
     await enforcedHostStateOf(commands).release(this.#path);

@@ -72,7 +72,11 @@ export function parseContents(text: string, networkInterface: string): TableCont
  * Returns one transaction, or an empty string if nothing changes. The tables are flushed, not replaced: a packet could pass
  * a hook's new chain just before the change and the old one just after it, and find both without rules.
  */
-export function buildScript(networkInterface: string, tables: PolicyTables, present: TableContents): string {
+export function buildNftUpdateScript(
+  networkInterface: string,
+  tables: PolicyTables,
+  present: TableContents,
+): string {
   const lines = (['inet', 'bridge'] as const).flatMap((family) => {
     const table = `${family} ${policyTable(networkInterface)}`;
     const { chains, sets } = tables[family];
@@ -108,7 +112,7 @@ export function buildReplaceTablesScript(networkInterface: string, tables: Polic
     .map(
       (family) =>
         dropTable(`${family} ${policyTable(networkInterface)}`) +
-        buildScript(networkInterface, { ...emptyPolicyTables, [family]: tables[family] }, new Set()),
+        buildNftUpdateScript(networkInterface, { ...emptyPolicyTables, [family]: tables[family] }, new Set()),
     )
     .join('');
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { InstanceApplication } from '../../../../../src/api/generated/instance.ts';
-import { parseApplication } from '../../../../../src/api/instance/application.ts';
+import { parseOciImageConfig } from '../../../../../src/api/instance/application.ts';
 import {
   formatLauncherInput,
   planLaunch,
   type LaunchConfig,
 } from '../../../../../src/hostagent/instance/lxc/application/plan-launch.ts';
 
-const image = parseApplication({
+const image = parseOciImageConfig({
   Entrypoint: ['entry'],
   Cmd: ['serve'],
   User: 'web:logs',
@@ -72,9 +72,9 @@ describe('hostagent/instance/lxc: planLaunch', () => {
   });
 
   it('refuses what cannot be started', () => {
-    assert.throws(() => planLaunch(parseApplication({ Cmd: null }), plain), /has no command/);
+    assert.throws(() => planLaunch(parseOciImageConfig({ Cmd: null }), plain), /has no command/);
     assert.throws(() => planLaunch({ ...image, stopSignal: '1\nlxc.hook' }, plain), /is not a signal/);
-    assert.throws(() => parseApplication({ User: 0 }), /User is not a string/);
+    assert.throws(() => parseOciImageConfig({ User: 0 }), /User is not a string/);
     assert.throws(() => formatLauncherInput({ ...usual, words: ['a\0u0'] }, [], []), /NUL/);
   });
 });

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { HostError, isHostError } from '../../../../../src/hostagent/exec/host-error.ts';
-import { createPortGuard } from '../../../../../src/hostagent/network/port-guard.ts';
+import { createNicPortFilter } from '../../../../../src/hostagent/network/port-filter.ts';
 
 describe('hostagent/network/port-guard', () => {
   it('reports missing kernel support for the rules, and starts no instance without them', async () => {
     const refusing = new HostError('CommandFailed', 'running nft failed: No such file or directory');
-    const guard = createPortGuard({ run: () => Promise.reject(refusing) }, '/nowhere');
+    const guard = createNicPortFilter({ run: () => Promise.reject(refusing) }, '/nowhere');
     await assert.rejects(guard.checkKernel(new AbortController().signal), (error) => {
       assert(isHostError(error, 'NotSupported'));
       return /nftables with ingress hooks .* unfilteredInstances/.test(error.message);
@@ -27,9 +27,9 @@ describe('hostagent/network/port-guard', () => {
     }));
     assert(former !== undefined && next !== undefined);
     const done: string[] = [];
-    const other = createPortGuard({ run: () => assert.fail() }, directory);
+    const other = createNicPortFilter({ run: () => assert.fail() }, directory);
     let taken = Promise.resolve(0);
-    const guard = createPortGuard(
+    const guard = createNicPortFilter(
       {
         async run({ program, args }) {
           if (program === 'ip' || args.includes('--check')) return '[]';

@@ -19,7 +19,7 @@ import {
 import { isIssuedBy } from '../../../src/membership/pki/is-member-of.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
 import { readIdentity } from '../../../src/membership/files/member-identity.ts';
-import { writeMember } from '../../../src/membership/files/write-member.ts';
+import { writeMemberFiles } from '../../../src/membership/files/write-member.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 
 const config = { clusterId: 'c1', id: '1', name: 'n1', address: '127.0.0.1:8443' };
@@ -43,7 +43,7 @@ describe('daemon: a member that performs a step of a CA rotation', () => {
     const keyPem = createPrivateKeyPem();
     const request = { name: 'n1', hosts: ['127.0.0.1'], publicKeyPem: publicKeyPemOf(keyPem) };
     const certPem = await signMemberCertificate(former, request, Date.now());
-    await writeMember(dataDir, { config, authority: former, member: { certPem, keyPem } }, systemClock);
+    await writeMemberFiles(dataDir, { config, authority: former, member: { certPem, keyPem } }, systemClock);
   });
   afterEach(async () => {
     await rm(root, { recursive: true, force: true });

@@ -28,7 +28,7 @@ export interface NewEpoch {
  * Builds the transaction that recreates a cluster from one copy. All previous ids get tombstones, so that a member that
  * still uses one finds out. The epoch number is the current time, so it exceeds that of any other fork of the cluster.
  */
-export function planEpoch(
+export function planRecoveryEpoch(
   stored: StoredKeys,
   { reason, peers, nowMs }: NewEpoch,
 ): { readonly epoch: number; readonly operations: readonly WriteOperation[] } {

@@ -2,7 +2,7 @@ import { format } from 'node:util';
 import { sanitizeLines } from '../../base/sanitize-line.ts';
 
 /** Commands print messages that quote tenants and guests. No such text may move the cursor or change the terminal's state. */
-export function escapeConsole(output: Pick<Console, 'error' | 'log'>): void {
+export function sanitizeConsoleOutput(output: Pick<Console, 'error' | 'log'>): void {
   for (const level of ['error', 'log'] as const) {
     const print = output[level].bind(output);
     output[level] = (...parts: unknown[]) => {

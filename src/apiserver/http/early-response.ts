@@ -37,7 +37,7 @@ export function endEarlyResponse({ request, response, clock }: Exchange): void {
 }
 
 /** Resolves when the bytes are written. Both HTTP versions support the callback, although only one declares it. */
-export function writeAll(response: Exchange['response'], body: Uint8Array): Promise<void> {
+export function writeAndFlush(response: Exchange['response'], body: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     (response as ServerResponse).write(body, () => resolve());
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { TransferEndpoint } from '../../../../src/controllers/transfer/side.ts';
+import { TransferEndpoint } from '../../../../src/controllers/transfer/transfer-endpoint.ts';
 import type { InstanceOrVolume } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import { buildInstance, buildVolume, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';

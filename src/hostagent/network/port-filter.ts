@@ -13,7 +13,7 @@ import { isOwnedByOtherNetwork, networkOwnerCommentOf } from './network-mark.ts'
 import { parsePortDigests, removePortRules } from './port-rules.ts';
 
 /** Restricts what each instance may send. The rules are kept in files, to be loaded when an interface appears. */
-export interface PortGuard {
+export interface NicPortFilter {
   put(network: NetworkRef, id: string, rules: RenderedText, signal: AbortSignal): Promise<void>;
   /**
    * Loads missing rules of existing interfaces, as after an upgrade or a flush. `bridge` limits this to its ports, so
@@ -43,7 +43,7 @@ const probe = `table netdev muster.probe {
 // Serializes by NIC file, across all drivers: a NIC's next network may write the file while its former one removes it.
 const turns = new KeyedMutex();
 
-export function createPortGuard(commands: CommandRunner, directory: string): PortGuard {
+export function createNicPortFilter(commands: CommandRunner, directory: string): NicPortFilter {
   const pathOf = (id: string): string => join(directory, id);
   const runNft = (text: string, signal: AbortSignal, ...options: readonly string[]): Promise<string> =>
     commands.run({ program: 'nft', args: [...options, '-f', '-'], input: { kind: 'text', text } }, signal);

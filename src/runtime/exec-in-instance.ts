@@ -30,7 +30,7 @@ export interface RemoteStreams {
 const handshakeMs = 20_000;
 
 /** Resolves when the program runs, or rejects with the API's refusal. The query in `path` specifies what is run. */
-export async function runRemote(
+export async function execInInstance(
   endpoint: ApiEndpoint,
   path: string,
   streams: RemoteStreams,
