@@ -5,6 +5,8 @@ export default class ClosingLineReporter extends Mocha.reporters.Spec {
   constructor(runner: Mocha.Runner, options?: Mocha.MochaOptions) {
     super(runner, options);
     process.on('SIGUSR2', () => runner.abort());
+    // Mocha prints errors only at the end, which a long run reaches much later, and a killed one never.
+    runner.on('fail', (_test, error) => console.log(String(error).slice(0, 4_000)));
     runner.once('end', () => {
       setImmediate(() => {
         console.log(`${this.stats.passes} passed, ${this.stats.failures} failed`);
