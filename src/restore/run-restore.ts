@@ -92,15 +92,18 @@ async function planWithClaims(
   await job.report('checking the cluster');
   for (let round = 1; ; round += 1) {
     const facts = await readFacts(job, of);
-    const plan = await withSpace(deps, job, facts, await source.plan(facts));
+    const draft = await source.plan(facts);
+    const affected = hasFeature(facts, 'claims') ? listInstancesToStop(facts.present, draft) : [];
+    const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
+    // A moving instance needs its space on the target, which the next round checks. Its source may be evacuated.
+    const isMoving = unclaimed.some(({ status }) => status?.move !== undefined);
+    const plan = isMoving ? draft : await withSpace(deps, job, facts, draft);
     checkDiskID(job, (of.kind === 'Instance' ? plan.instances : plan.volumes)[0]?.existing);
     await dryRunPlan(job, plan);
     await checkRivals(
       job,
       [...plan.volumes, ...plan.instances].map(({ object }) => buildTargetReference(object)),
     );
-    const affected = hasFeature(facts, 'claims') ? listInstancesToStop(facts.present, plan) : [];
-    const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     if (unclaimed.length === 0) return plan;
     if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');
     for (const instance of unclaimed) await claimInstance(job, instance);

@@ -7,6 +7,7 @@ import {
   listEvictableTrashItems,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
+import { isOnlineOrEvacuated } from './plan-refill.ts';
 import {
   isOnline,
   listFreeBytes,
@@ -51,7 +52,7 @@ export function checkSpace(
     for (const [member, there] of Map.groupBy(own, (disk) => disk.member)) {
       const isKnown = facts.members.some(({ metadata }) => metadata.name === member);
       if (member !== undefined && isKnown && !isOnline(facts, member))
-        throw new Error(`member ${member} is offline; wait for it, or pass --target`);
+        throw new Error(explainUnavailable(facts, member, there.some(isOverwritten)));
       if (member === undefined ? free.size === 0 : !free.has(member))
         throw new Error(
           `pool ${pool} is not available on ${member ?? 'any online member'}; pass --storage or --target`,
@@ -81,6 +82,17 @@ export function checkSpace(
     demand('for staging in the data directory', neededBytes, stagingBytes, member);
   }
   return [...drops];
+}
+
+function explainUnavailable(
+  { members }: Pick<RestorePlanFacts, 'members'>,
+  member: string,
+  overwrites: boolean,
+): string {
+  const alternative = overwrites ? 'restore a copy with --as' : 'pass --target';
+  return isOnlineOrEvacuated(members, member)
+    ? `the evacuation of member ${member} keeps it from taking disks; wait until the member is restored, or ${alternative}`
+    : `member ${member} is offline; wait for it, or ${alternative}`;
 }
 
 function isOverwritten({ existing }: PlannedDisk): boolean {

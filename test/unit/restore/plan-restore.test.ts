@@ -354,5 +354,15 @@ describe('checkSpace', () => {
   });
   it('refuses a disk that cannot be staged', () =>
     assert.throws(check({}, 1), /for staging in the data directory on a/));
+  for (const [state, online, message] of [
+    ['Evacuating', 'True', /the evacuation of member a .* --as/],
+    ['Offline', 'False', /member a is offline; .* --as/],
+  ] as const)
+    it(`says why a member that is ${state} takes no overwrite`, () => {
+      const facts = buildFacts(overwrite);
+      const status = { id: '1', state, conditions: [{ type: 'Online', status: online }] };
+      const members = facts.members.map((member) => ({ ...member, status }) as typeof member);
+      assert.throws(() => checkSpace({ ...facts, members }, plan(overwrite), new Map()), message);
+    });
   it('stages all disks of an overwrite at once', () => assert.throws(check(overwrite, 2), /for staging/));
 });
