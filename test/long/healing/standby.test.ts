@@ -68,13 +68,13 @@ describe('long: healing from copies on other members', function () {
     );
   });
 
-  it('keeps no Snapshot between standby syncs, and at most two base snapshots for incremental transfers', async () => {
+  it('keeps no Snapshot between standby syncs, and one base for the next incremental transfer', async () => {
     for (const name of pools) await change(name, { standby: { everySeconds: 3_600 } });
     for (const name of pools) await until(name, ({ standby }) => standby?.next === undefined);
     await eventually('end of the snapshots', healingWaitMs, async () =>
       assert.deepEqual(await open().list(snapshots), []),
     );
-    assert.equal((await findTraces(open(), 'fast')).filter((trace) => trace.includes('/.out-')).length, 2);
+    assert.equal((await findTraces(open(), 'fast')).filter((trace) => trace.includes('/.out-')).length, 1);
   });
 
   it('starts from the standby copy when the member fails', async () => {
