@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -69,6 +69,12 @@ const formats: Readonly<Record<string, string>> = {
     muster snapshot db whole --with-volumes
     muster export db out/export.tar --with-volumes
     echo later >"$files/note"`,
+  // The other members have not joined, and n1 lacks its disk, so the fixture has no loop file.
+  members: `
+    create() { echo '{"apiVersion":"muster.dev/v1alpha1","kind":"'$1'","metadata":{"name":"'$2'"},"spec":'$3'}' | kubectl create -f -; }
+    create Member n2 '{"address":"127.0.0.2:8443","roles":["event-hub"]}'
+    create Member n3 '{"address":"127.0.0.3:8443","roles":["witness"]}'
+    create StoragePool sized '{"driver":"btrfs","members":[{"name":"n1","source":"/dev/absent"},{"name":"n2","size":"2GiB"}]}'`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
