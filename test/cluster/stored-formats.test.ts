@@ -135,6 +135,22 @@ describe('cluster: what earlier commits have stored', function () {
     );
   });
 
+  it("keeps the witness and a member's pool size of 04f4c5b5", async () => {
+    await host.run(
+      `tar --numeric-owner --xattrs --xattrs-include='*' -xf 04f4c5b5/member.tar.xz; start_member`,
+    );
+    await expectOutput(
+      "kubectl get member n2 n3 -o jsonpath='{.items[*].spec.roles[*]}'",
+      'event-hub witness',
+    );
+    await expectOutput("kubectl get storagepool sized -o jsonpath='{.spec.members[*].size}'", '2GiB');
+    await eventually('the import', 60_000, () => host.run('muster import 04f4c5b5/export.tar copy'));
+    await expectOutput(
+      'cat "$(kubectl get storagevolume copy-data -o jsonpath={.status.path})/note"',
+      'captured',
+    );
+  });
+
   it('restores muster-backup/1', async () => {
     await host.run(`
       gunzip 3efc411a/backup.tar.gz
