@@ -181,7 +181,10 @@ describe('long: copies and moves between linked clusters', function () {
     await runMuster(a, ['replicator', 'run', 'safe']);
     await runMuster(a, ['profile', 'set', 'common', 'user.later=yes']);
     await runMuster(a, ['replicator', 'run', 'safe']);
-    assert.match(await runMuster(a, ['replicator', 'list']), /^safe +b .* Completed +\d+s$/m);
+    assert.match(
+      await runMuster(a, ['replicator', 'list']),
+      /^safe +b .* Completed +\d+s +one instant; without moved$/m,
+    );
     assert.equal((await b.get(profiles, 'common')).spec.config?.['user.later'], 'yes');
     await runMuster(b, ['project', 'promote-replica', 'default', '--force']);
     await untilStates(b, { left: 'Running', right: 'Running' });
