@@ -42,6 +42,16 @@ describe('docs: the commands shown in the documentation', function () {
     assert.deepEqual(forgotten, []);
   });
 
+  it('runs lxc only on pages that ask for it to be set up', () => {
+    const lacking = pages
+      .filter(({ steps }) => steps.some(({ command }) => command.startsWith('lxc ')))
+      .filter(({ needs }) => !needs.some((need) => ['lxc', 'LXD', 'the demo'].includes(need)));
+    assert.deepEqual(
+      lacking.map(({ file }) => file),
+      [],
+    );
+  });
+
   it('uses only existing commands and flags, also on pages that are not run', () => {
     const problems = pages.flatMap(({ file, steps, excused, named }) =>
       [...steps, ...excused, ...named].flatMap(({ command, line }) =>
