@@ -21,16 +21,17 @@ export type Exec = readonly [string, ...string[]];
 const limitMs = 900_000;
 
 // With few buffers, data pages reach the disk all the time, and not only at checkpoints.
+// The small files come first, because a dir pool copies those of the last five seconds again during the freeze.
 const createScript = `
 systemctl is-system-running --wait || :
 pg_dropcluster --stop 15 main
 install -d -o postgres /srv/data /var/lib/wal
+mkdir /srv/data/files && cd /srv/data/files && seq "$2" | split --lines=1 --suffix-length=5
 pg_createcluster 15 main -d /srv/data/main -o shared_buffers=4MB -o checkpoint_timeout=30s -o max_wal_size=128MB \\
   -- --data-checksums --waldir=/var/lib/wal/main --auth=trust
 systemctl start postgresql@15-main
 pgbench --initialize --init-steps=dtGvp --scale="$1"
-psql -c 'create table commits (id uuid primary key default gen_random_uuid())' -c 'create extension amcheck'
-mkdir /srv/data/files && cd /srv/data/files && seq "$2" | split --lines=1 --suffix-length=5`;
+psql -c 'create table commits (id uuid primary key default gen_random_uuid())' -c 'create extension amcheck'`;
 
 const loadScript = `
 pgbench --no-vacuum --client=2 --rate=50 --time=86400 >/dev/null &
