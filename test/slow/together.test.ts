@@ -17,7 +17,7 @@ import { applyNetwork } from '../support/workloads/networks.ts';
 
 const seed = readSeed();
 
-describe('smoke: features together', function () {
+describe('slow: features together', function () {
   this.timeout(2 * clusterTimeoutMs);
   const cluster = useTestCluster({ name: 'smtog', subnet: 69, members: 2, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
