@@ -71,7 +71,8 @@ describe('smoke: a host with a wrong clock', function () {
     await eventually('certificates of today', 60_000, () =>
       assert.deepEqual(areFromTheFuture(), [false, false]),
     );
-    rmSync(pathOf('records/clock.json'));
+    // The member may not have written it again since it was deleted above.
+    rmSync(pathOf('records/clock.json'), { force: true });
     await eventually('its kubeconfig', 60_000, async () => {
       await writeContexts(cluster());
       await cluster().kubectl(['get', 'members']);
