@@ -50,11 +50,11 @@ export interface Consensus {
   readonly membership: Membership;
   readonly reports: Pick<LeaderReports, 'send' | 'serve'>;
   /** The free space of this member's database. */
-  readonly disk: DiskView;
+  readonly disk: FreeSpaceView;
   /** Receives each connection to the member's port that is not Raft or peer traffic. */
   onApiConnection(serve: MemberListenerRoutes['api']): void;
   /** Listens on an additional address. Rejects if that fails. */
-  listen(at: HostPort): Promise<ReplacementListener>;
+  listen(at: HostPort): Promise<ReplacementListenSocket>;
   /** The actual port, which differs from the requested one if that was 0. */
   readonly port: number;
   /** PID of the database helper while it runs; for tests that kill it. */
@@ -68,10 +68,10 @@ export interface Consensus {
   close(): Promise<void>;
 }
 
-export type DiskView = Pick<DiskGauge, 'report' | 'subscribe'>;
+export type FreeSpaceView = Pick<DiskGauge, 'report' | 'subscribe'>;
 
 /** A new listener that may replace the member's current one. */
-export interface ReplacementListener {
+export interface ReplacementListenSocket {
   /** Makes this the only listener, and closes the previous one. */
   keep(): Promise<void>;
   close(): Promise<void>;

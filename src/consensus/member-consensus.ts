@@ -2,7 +2,7 @@ import { access, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Consensus, ConsensusOptions, ReplacementListener } from './consensus.ts';
+import type { Consensus, ConsensusOptions, ReplacementListenSocket } from './consensus.ts';
 import { ConsensusError } from './consensus-error.ts';
 import { defaultLatencyMs, startEngine, type Engine } from './engine/engine.ts';
 import { startLink, type Link } from './link/link.ts';
@@ -233,7 +233,7 @@ class MemberConsensus implements Consensus {
     return engine;
   }
 
-  async listen(at: HostPort): Promise<ReplacementListener> {
+  async listen(at: HostPort): Promise<ReplacementListenSocket> {
     const next = await startLink(at, this.#routes, this.#options.clock);
     return {
       keep: async () => {

@@ -16,7 +16,7 @@ import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { desiredStateOf } from '../runtime/commit.ts';
 import type { ApiRequest } from '../runtime/request.ts';
 import { buildRequest } from './build-request.ts';
-import { describeChange } from './describe-change.ts';
+import { describeChangedFields } from './describe-change.ts';
 import { forecastAll } from './forecast.ts';
 import { listChanges, type ChangeList, type ListedChange } from './list-changes.ts';
 import { readPlanSpec } from './read-spec.ts';
@@ -79,7 +79,7 @@ async function tryChange(
   const after = sandbox.peek(resource, object.metadata);
   if (action === 'Delete' || after === undefined) return { type: 'Delete', message: 'deleted' };
   if (before === undefined) return { type: 'Create', message: 'created' };
-  return describeChange(readRequested(before), readRequested(after));
+  return describeChangedFields(readRequested(before), readRequested(after));
 }
 
 /** kubectl sends no patch that changes nothing, so it needs no permission for one. */

@@ -7,7 +7,7 @@ const maxFields = 50;
 const longestPath = 200;
 
 /** Names the fields as the audit log does. */
-export function describeChange(before: object, after: object): Effect | undefined {
+export function describeChangedFields(before: object, after: object): Effect | undefined {
   const paths = listChangedFields(before, after).map((path) => sanitizeAndTruncateLine(path, longestPath));
   return paths.length === 0
     ? undefined

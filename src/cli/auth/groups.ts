@@ -2,7 +2,7 @@ import { clusterRoleBindings, roleBindings } from '../../api/builtin.ts';
 import { clusters, identities } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { nameRole, describeScope } from './predefined-roles.ts';
+import { toRoleAliasAndScope, describeScope } from './predefined-roles.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { requireIdentity } from './auth.ts';
@@ -25,7 +25,7 @@ export async function listGroups({ clusterApi, signal }: ClusterConnection): Pro
     ...bindings
       .flatMap(({ items }) => items)
       .flatMap(({ metadata, roleRef, subjects = [] }) => {
-        const { word, ...scope } = nameRole(roleRef, metadata.namespace);
+        const { word, ...scope } = toRoleAliasAndScope(roleRef, metadata.namespace);
         const text = `${word} of ${describeScope(scope)}`;
         return subjects
           .filter(({ kind }) => kind === 'Group')

@@ -57,7 +57,7 @@ export function buildInstanceRules(word: string, instance: string): (PolicyRule 
 }
 
 /** The reverse of `findRole`: returns the word for a built-in role, or the kind and name of any other. */
-export function nameRole(
+export function toRoleAliasAndScope(
   { kind, name }: Permission['role'],
   namespace: string | undefined,
 ): Scope & { readonly word: string } {

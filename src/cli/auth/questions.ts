@@ -4,7 +4,7 @@ import { resourcePath } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import { formatSubject, parseSubject } from './subjects.ts';
-import { nameRole, describeScope } from './predefined-roles.ts';
+import { toRoleAliasAndScope, describeScope } from './predefined-roles.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { formatJsonOrYaml } from '../shared/output.ts';
 
@@ -88,7 +88,7 @@ async function ask(
 }
 
 function describeRole({ role, namespace }: Permission): readonly string[] {
-  const { word, ...scope } = nameRole(role, namespace);
+  const { word, ...scope } = toRoleAliasAndScope(role, namespace);
   return [word, describeScope(scope)];
 }
 

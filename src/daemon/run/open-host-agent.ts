@@ -12,7 +12,7 @@ import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import { readOnce } from '../../base/read-once.ts';
-import type { Consensus, DiskView } from '../../consensus/consensus.ts';
+import type { Consensus, FreeSpaceView } from '../../consensus/consensus.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -62,7 +62,7 @@ export interface HostAgentDeps {
   readonly endpoint: ApiEndpoint;
   readonly peers: PeerDirectory;
   readonly isOffline: ForwardingContext['isOffline'];
-  readonly disk: DiskView;
+  readonly disk: FreeSpaceView;
   readonly reports: Consensus['reports'];
 }
 

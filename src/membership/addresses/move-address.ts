@@ -1,6 +1,6 @@
 import { members } from '../../api/generated/resources.ts';
 import { isIsolated } from '../../base/isolation.ts';
-import type { ReplacementListener } from '../../consensus/consensus.ts';
+import type { ReplacementListenSocket } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { tryPostToMember } from '../client/post-to-member.ts';
@@ -32,7 +32,7 @@ export async function moveAddress(
   const problem = findAddressProblem(deps, to) ?? (await findDnsResolutionProblem(at.resolveNames, to));
   if (problem !== undefined) return problem;
   const listen = chooseNextListenAddress({ ...at.config, address: to }, at.listen);
-  let next: ReplacementListener | undefined;
+  let next: ReplacementListenSocket | undefined;
   try {
     next = listen === undefined ? undefined : await consensus.listen(listen);
   } catch (error) {

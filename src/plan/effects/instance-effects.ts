@@ -10,7 +10,7 @@ import type { RuntimeSpec } from '../../hostagent/instance/driver.ts';
 import { buildSpec, shouldBeRunning, withLifecycle } from '../../hostagent/instance/plan-with-restarts.ts';
 import { findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
 import { decideLifecycle } from '../../hostagent/instance/start/decide-lifecycle.ts';
-import { describeChange } from '../describe-change.ts';
+import { describeChangedFields } from '../describe-change.ts';
 import { compareDiskRequests } from './disk-effects.ts';
 import { findHostProblem, findNicProblem, type HostInstanceView } from './host-instance-view.ts';
 import { findNicOutage, type NicOutage } from './nic-outages.ts';
@@ -59,7 +59,7 @@ export function listNicOutages(before: HostInstanceView, after: HostInstanceView
 }
 
 function findSettingChange(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
-  const change = describeChange(readSettings(before, after), readSettings(after, before));
+  const change = describeChangedFields(readSettings(before, after), readSettings(after, before));
   const { uid = '' } = before.instance.metadata;
   const unplugged =
     before.isWantedUp && after.isWantedUp ? compareSpecs(before, after)?.unplugged : undefined;

@@ -24,12 +24,15 @@ export interface DatabaseMemberPlan {
 
 const maxSeats = 3;
 
-export function findHolder(seat: OvnDatabaseMember, members: readonly Member[]): Member | undefined {
+export function findMemberByDatabaseAddress(
+  seat: OvnDatabaseMember,
+  members: readonly Member[],
+): Member | undefined {
   return members.find(({ status }) => status?.ovn?.databaseAddress === seat.address);
 }
 
 export function isConnected(seat: OvnDatabaseMember, members: readonly Member[]): boolean {
-  const holder = findHolder(seat, members);
+  const holder = findMemberByDatabaseAddress(seat, members);
   return holder !== undefined && isOnline(holder) && holder.status?.ovn?.database?.since === seat.since;
 }
 
@@ -46,7 +49,9 @@ export function planDatabaseMembers({
     .flatMap((member) => toDatabaseMember(member, now));
   const connected = seats.filter((seat) => isConnected(seat, members));
   if (connected.length === 0) {
-    const isOver = seats.every((seat) => findHolder(seat, members) === undefined || isLost(seat));
+    const isOver = seats.every(
+      (seat) => findMemberByDatabaseAddress(seat, members) === undefined || isLost(seat),
+    );
     const [founder] = byPreference(able, members);
     if (!isOver || founder === undefined || (isAnswering && seats.length > 0))
       return { seats, retired: [], isFounding: false };
@@ -55,10 +60,12 @@ export function planDatabaseMembers({
   // Clear `isFounder`: a founder that lost its files would otherwise create a second set of databases with the same ID.
   const present = seats.map(({ isFounder: _founder, ...seat }) => ({
     ...seat,
-    member: findHolder(seat, members)?.metadata.name ?? seat.member,
+    member: findMemberByDatabaseAddress(seat, members)?.metadata.name ?? seat.member,
   }));
   const servers = new Set(
-    connected.flatMap((seat) => findHolder(seat, members)?.status?.ovn?.database?.servers ?? []),
+    connected.flatMap(
+      (seat) => findMemberByDatabaseAddress(seat, members)?.status?.ovn?.database?.servers ?? [],
+    ),
   );
   const planOf = (next: readonly OvnDatabaseMember[]): DatabaseMemberPlan => ({
     seats: next,
@@ -68,7 +75,7 @@ export function planDatabaseMembers({
   if (planOf(present).retired.length > 0) return planOf(present);
   const spares = able.filter(({ address }) => seats.every((seat) => seat.address !== address));
   const leaving = present.find((seat) => {
-    const holder = findHolder(seat, members);
+    const holder = findMemberByDatabaseAddress(seat, members);
     if (holder === undefined) return true;
     // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
     if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
