@@ -10,7 +10,7 @@ export interface FeatureLevels {
 }
 
 /** The levels of this release. `features.ts` and `apiserver/admission/feature-level.ts` list what each level added. */
-export const ownFeatureLevels: FeatureLevels = { newest: 6, oldest: 1 };
+export const ownFeatureLevels: FeatureLevels = { newest: 7, oldest: 1 };
 
 /** A cluster rises to this level as soon as all members support it. Higher levels wait: see `upgrade-hold.ts`. */
 export const lastAutomaticLevel = 5;

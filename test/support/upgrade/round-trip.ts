@@ -136,11 +136,6 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
         new RegExp(`held at ${newest - 1} until ${firstUntil}[^]*upgrade --finish`),
       );
     }
-    const patch = JSON.stringify({ spec: { snapshots: { withVolumes: true } } });
-    await assert.rejects(
-      cluster().kubectl(['patch', 'instance/container', '--type=merge', '-p', patch]),
-      /withVolumes.*upgrade --finish/,
-    );
     await work('upgraded', newest - 1);
   });
 
@@ -162,7 +157,7 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
     if (isWhole) await work('returning', newest - 1);
     await install(previous, 1, 3);
     await work('returned', newest - 1);
-    // A leader of 0.4.0 sends this write if it takes over before it has reported its own release.
+    // No leader may raise the level and report a hold of that level at once.
     const raise = JSON.stringify({ status: { featureLevel: newest, upgradeHold: { level: newest } } });
     await assert.rejects(
       cluster().kubectl(['patch', 'cluster/cluster', '--subresource=status', '--type=merge', '-p', raise]),

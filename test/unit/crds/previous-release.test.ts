@@ -13,62 +13,7 @@ import { readCrds } from '../../../src/manifests/sync-definitions.ts';
 import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
-const harmless: Readonly<Record<string, string>> = {
-  'Cluster.spec.upgradeHold': 'it only ends a hold, which needs a leader of this release',
-  'Cluster.status.upgradeHold': 'clients compare it with the Members',
-  'Image.status.updateRejected': 'without it, the message is read',
-  'Instance.status.awaitsDefinition': 'without it, the message is read',
-  'Member.status.customCertificateSha256': 'without it, the message is read',
-  'Member.status.rotationID': 'without it, the message is read',
-  'RestorePoint.spec.items.*.identity': 'without it, the name is matched',
-  'Network.status.members.*.probeAddress': 'it only describes a tunnel',
-  'Network.status.members.*.probing': 'it only describes a tunnel',
-  'Network.status.members.*.unreachable': 'it only describes a tunnel',
-  'Member.status.featureLevels.since': 'the previous release removes it',
-  ...Object.fromEntries(
-    [
-      ...[
-        'Snapshot.spec',
-        'Snapshot.status',
-        'Instance.status.standby.copy',
-        'Transfer.status',
-        'Replicator.status',
-      ],
-      ...['TrashItem.spec.snapshots.*', 'RestorePoint.spec.items.*'],
-    ].map((owner) => [`${owner}.capture`, 'it only describes a copy']),
-  ),
-  ...Object.fromEntries(
-    [
-      'TrashItem.spec.inUseSince',
-      'TrashItem.spec.group',
-      'TrashItem.status.usedBytes',
-      'Instance.status.diskSince',
-      'StorageVolume.status.diskSince',
-      'StoragePool.status.members.*.shortOfSpace',
-    ].map((field) => [field, 'it only describes a disk or a pool']),
-  ),
-  ...Object.fromEntries(
-    [
-      'TrashItem.status.reservedBy',
-      'TrashItem.status.spaceNeeded',
-      'BackupRestore.status.restored.*.swap',
-      'Member.status.strays.*.inTrash',
-      'Member.status.strayVolumes.*.inTrash',
-    ].map((field) => [field, 'it is written only from level 6 on']),
-  ),
-  'Operation.spec.trashItem.withVolumes': 'the previous release says which volumes it has left as they are',
-  'BackupRestore.spec.trashItem.withVolumes':
-    'the previous release says which volumes it has left as they are',
-  'BackupRestore.status.reading': 'it only shows progress',
-  'Instance.status.standby.progress': 'it only shows progress',
-  'Member.status.encryption': 'it only describes a host',
-  'StoragePool.status.members.*.encryption': 'it only describes a pool',
-  'Member.status.shutdown.armedLinks': 'it only adds a warning',
-  'Instance.status.standby.copy.shutdown': 'the previous release treats the copy like any other',
-  'Instance.status.standby.next.shutdown': 'the previous release treats the copy like any other',
-  'Instance.spec.snapshots.freezeSeconds': 'it is the remedy for a refusal that only this release makes',
-  'Profile.spec.snapshots.freezeSeconds': 'it is the remedy for a refusal that only this release makes',
-};
+const harmless: Readonly<Record<string, string>> = {};
 
 /** Such as `Instance.spec.devices.*.type=nic`. */
 function listFields(definitions: readonly unknown[]): readonly string[] {
