@@ -265,6 +265,40 @@ spec:
                           description: A field manager such as kubectl-edit.
                           type: string
                           x-muster-ref: none
+                contested:
+                  description: >-
+                    The fields that another writer keeps changing, and the objects that keep being deleted. Their reverts are
+                    delayed. The first 50.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One field or object.
+                    type: object
+                    required: [object]
+                    properties:
+                      object:
+                        description: Its kind, namespace and name.
+                        type: string
+                        x-muster-ref: none
+                      field:
+                        description: A path such as .spec.resources.cpus; none if the object is deleted.
+                        type: string
+                        x-muster-ref: none
+                      managers:
+                        description: The other writers, according to managedFields. A removal or deletion records none.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: A field manager such as kubectl-edit.
+                          type: string
+                          x-muster-ref: none
+                      ephemeral:
+                        description: True for an ephemeral instance that stops within a minute of its creation.
+                        type: boolean
+                      nextRevertAt:
+                        description: When it is reverted or recreated next. Absent while it matches the commit.
+                        type: string
+                        format: date-time
                 held:
                   description: The commit that waits for approval, and its plan.
                   type: object
@@ -296,8 +330,9 @@ spec:
                     x-muster-ref: none
                 conditions:
                   description: >-
-                    Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a
-                    file has a warning, such as a value that kubectl reads differently.
+                    Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps
+                    undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed.
+                    ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -10,6 +10,8 @@ import { cannotMoveReason, describeMove } from './placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
 import { isOverdue, explainInactiveSchedule, findObjectLockProblem } from './cluster/backup.ts';
+import { contestedCondition } from './cluster/git.ts';
+import { suspendedByRestoreCondition } from './cluster/restored-repository.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
@@ -95,6 +97,11 @@ function evaluate(object: KubernetesObject, nowMs: number): StatusSummary {
 function evaluateConditions(conditions: Condition[]): StatusSummary {
   const ready = findCondition({ conditions }, 'Ready');
   const stalled = findCondition({ conditions }, 'Stalled');
+  const contested = findCondition({ conditions }, contestedCondition);
+  if (contested?.status === 'True' && ready?.reason === contestedCondition)
+    return { tone: 'warn', word: contestedCondition, reason: ready.message };
+  const restored = findCondition({ conditions }, suspendedByRestoreCondition);
+  if (restored?.status === 'True') return { tone: 'warn', word: 'Suspended', reason: restored.message };
   if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
   if (ready !== undefined && ready.status !== 'True')
     return { tone: ready.status === 'False' ? 'busy' : 'warn', word: 'Not ready', reason: ready.message };
@@ -179,7 +186,9 @@ function evaluateMember({ status }: Member): StatusSummary {
   if (word !== 'Online') return { tone: 'busy', word, reason };
   if (straysOf({ status }).length > 0)
     return { tone: 'warn', word, reason: 'the host has orphaned instances or volumes' };
-  const warning = status?.conditions?.find((one) => memberWarnings[one.type] === one.status);
+  const warning = status?.conditions?.find(
+    (one) => memberWarnings[one.type] === one.status || one.reason === contestedCondition,
+  );
   return warning === undefined ? { tone: 'good', word } : { tone: 'warn', word, reason: warning.message };
 }
 

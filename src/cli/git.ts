@@ -1,4 +1,10 @@
-import { erasureWithheldReason, shortenCommit, syncRequestAnnotation } from '../api/cluster/git.ts';
+import {
+  contestedCondition,
+  erasureWithheldReason,
+  shortenCommit,
+  syncRequestAnnotation,
+} from '../api/cluster/git.ts';
+import { suspendedByRestoreCondition } from '../api/cluster/restored-repository.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { GitRepository } from '../api/generated/git-repository.ts';
 import { gitRepositories } from '../api/generated/resources.ts';
@@ -85,7 +91,9 @@ export async function showRepository(connection: ClusterConnection, name: string
   const warning = findCondition(status, 'ManifestProblems');
   const lists = {
     Plan: status.held && [...(status.held.plan ?? []), describeApproval(name, status.held.commit)],
+    Restored: findCondition(status, suspendedByRestoreCondition)?.message.split('\n'),
     Problems: status.problems,
+    Contested: findCondition(status, contestedCondition)?.message.split('\n'),
     Drifted: drift,
     Withheld: withheld,
     'Removed from the repository, but not deleted': status.leftOver,

@@ -5,7 +5,7 @@ import type { ObjectName, Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { hasSameDesiredState } from '../runtime/commit.ts';
+import { findDrift, type Drift } from './git/find-drift.ts';
 
 export const manifestFieldManager = 'muster-manifests';
 
@@ -31,6 +31,8 @@ export interface ApplyResult {
   readonly outcome: 'changed' | 'created' | 'deleted-by-user' | 'unchanged';
   /** The live object's resourceVersion after the apply, if the object exists. */
   readonly resourceVersion: string | undefined;
+  /** What the apply has changed. */
+  readonly drift?: Drift | undefined;
 }
 
 /** Applies one object from its file. Idempotent. */
@@ -51,8 +53,9 @@ export async function applyManifest(
   }
   if (policy === 'seed' && live !== undefined && isSown(desired, live)) return resultOf('unchanged', live);
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);
-  if (live === undefined) return resultOf('created', applied);
-  return resultOf(hasSameDesiredState(live, applied) ? 'unchanged' : 'changed', applied);
+  const drift = findDrift(live, applied, manifestFieldManager);
+  if (drift === undefined) return resultOf('unchanged', applied);
+  return { ...resultOf(live === undefined ? 'created' : 'changed', applied), drift };
 }
 
 function resultOf(outcome: ApplyResult['outcome'], live: KubernetesObject | undefined): ApplyResult {

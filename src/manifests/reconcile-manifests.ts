@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { watch } from 'chokidar';
+import { contestedCondition } from '../api/cluster/git.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
@@ -9,6 +10,7 @@ import type { EventRecorder } from '../runtime/record-event.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import type { Logger } from '../base/logger.ts';
 import { invalidateChangedObjects } from './applied-objects.ts';
+import { FightLedger } from './fights/fight-ledger.ts';
 import { inventoryName } from './inventory.ts';
 import type { ManifestFindings } from './problems-condition.ts';
 import { createDirectoryReader, type DirectoryFiles } from './read-directory.ts';
@@ -36,13 +38,15 @@ export interface ManifestsDeps {
 const debounceMs = 300;
 // Catches what the watcher cannot see (a swapped symbolic link, a network file system) and reverts drift.
 const recheckMs = 60_000;
+// A revert is checked sooner, so that a fight over its field is reported in seconds.
+const afterRevertMs = 5_000;
 const backoff = { initialMs: 500, maxMs: 30_000 };
 
 /** Runs one pass. A recheck also reads every file again and reverts drift; other passes handle only changed files and retries. */
 export type ManifestSync = (
   options: { readonly isRecheck: boolean },
   signal: AbortSignal,
-) => Promise<SyncResult>;
+) => Promise<SyncResult & { readonly recheckMs?: number }>;
 
 /** Keeps the cluster equal to the files of a directory until the signal aborts. */
 export async function reconcileManifests(
@@ -64,6 +68,7 @@ export async function reconcileManifests(
       const isRecheck = clock.monotonicMs() >= recheckAtMs;
       const result = await sync({ isRecheck }, signal);
       if (isRecheck) recheckAtMs = clock.monotonicMs() + alignTimer(clock, recheckMs);
+      recheckAtMs = Math.min(recheckAtMs, clock.monotonicMs() + (result.recheckMs ?? Infinity));
       report(result);
       await deps.publish?.(result, signal);
       return result.problems.length === 0;
@@ -121,7 +126,7 @@ function createReporter(
   source: ManifestSource,
 ): (result: SyncResult) => void {
   let told = new Set<string>();
-  return ({ problems, warnings, inventory }) => {
+  return ({ problems, warnings, contested = [], inventory }) => {
     const about = {
       ...inventory,
       apiVersion: 'v1',
@@ -137,7 +142,11 @@ function createReporter(
       logger.warn({ ...found }, 'a manifest has a warning');
       events.record(about, 'Warning', 'ManifestWarning', formatDiagnostic(found));
     }
-    const now = new Set([...problems, ...warnings].map(formatDiagnostic));
+    for (const found of contested.filter(isNew)) {
+      logger.warn({ ...found }, 'another writer keeps changing an object of the manifests');
+      events.record(about, 'Warning', contestedCondition, formatDiagnostic(found));
+    }
+    const now = new Set([...problems, ...warnings, ...contested].map(formatDiagnostic));
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');
     told = now;
   };
@@ -145,11 +154,13 @@ function createReporter(
 
 /** `revision` returns the store's revision. */
 export function createManifestSync(
-  deps: SyncDeps & { readonly revision: () => number },
+  deps: SyncDeps & Pick<ManifestsDeps, 'clock' | 'revision'>,
   source: ManifestSource,
 ): ManifestSync {
   const read = createDirectoryReader(source.directory);
-  const memory: SyncCache = { parsed: new WeakMap(), applied: new Map() };
+  const fights = new FightLedger(deps.clock);
+  const memory: SyncCache = { parsed: new WeakMap(), applied: new Map(), fights };
+  let lastFiles: DirectoryFiles | undefined;
   let settled:
     { readonly files: DirectoryFiles; readonly revision: number; readonly result: SyncResult } | undefined;
   return async ({ isRecheck }, signal) => {
@@ -159,8 +170,17 @@ export function createManifestSync(
     // Skip if nothing changed: comparing every object once a minute would be much of an idle member's work.
     if (revision === settled?.revision && isDeepStrictEqual(files, settled.files)) return settled.result;
     if (isRecheck) await invalidateChangedObjects(deps.clusterApi, memory.applied, signal);
+    if (!isDeepStrictEqual(files, lastFiles)) lastFiles = files;
+    const beganAtMs = deps.clock.monotonicMs();
+    fights.beginPass(lastFiles);
     const result = await syncDirectory(deps, { ...source, files }, memory, signal);
-    settled = isRecheck && result.problems.length === 0 ? { files, revision, result } : undefined;
-    return result;
+    fights.endRequest();
+    const soonMs = Math.min(
+      fights.findRecheckMs(beganAtMs) ?? Infinity,
+      fights.hasRevertedSince(beganAtMs) ? afterRevertMs : Infinity,
+    );
+    const isCalm = result.problems.length === 0 && soonMs === Infinity;
+    settled = isRecheck && isCalm ? { files, revision, result } : undefined;
+    return soonMs === Infinity ? result : { ...result, recheckMs: soonMs };
   };
 }

@@ -7,6 +7,8 @@ import { isApplied, type AppliedObjects } from './applied-objects.ts';
 import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
 import { describeRefusal } from './describe-refusal.ts';
 import { explainUnknownFieldError } from './explain-keys.ts';
+import { describeDirectoryFights, noteRevert, spareContestedManifest } from './fights/directory-fights.ts';
+import type { FightLedger } from './fights/fight-ledger.ts';
 import {
   inventoryName,
   mergeInventories,
@@ -43,6 +45,7 @@ export interface SyncResult extends ManifestFindings {
 export interface SyncCache {
   readonly parsed: ParseCache;
   readonly applied: AppliedObjects;
+  readonly fights: FightLedger;
 }
 
 /**
@@ -63,7 +66,7 @@ interface Parsed {
 export async function syncDirectory(
   { clusterApi, logger }: SyncDeps,
   { files, ...source }: ManifestSource & { readonly files: DirectoryFiles },
-  { parsed, applied }: SyncCache,
+  { parsed, applied, fights }: SyncCache,
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const definitions = await readDefinitions(clusterApi, signal);
@@ -84,8 +87,13 @@ export async function syncDirectory(
   const unsown = new Set<string>();
   const known = new Set([...before.values()].flat().map(formatRef));
   const problems = [...plan.problems];
+  fights.retain(new Set(plan.apply.map(({ object }) => formatRef(refOf(object)))));
   for (const desired of plan.apply) {
-    const problem = await applyOne({ clusterApi, logger, kinds, source, known, applied }, desired, signal);
+    const problem = await applyOne(
+      { clusterApi, logger, kinds, source, known, applied, fights },
+      desired,
+      signal,
+    );
     if (problem === undefined) continue;
     problems.push(problem);
     const ref = formatRef(refOf(desired.object));
@@ -103,18 +111,20 @@ export async function syncDirectory(
   }
   const after = withRemovedObjects(new Map(listed), pruning.remaining);
   const inventory = await writeInventory(clusterApi, source, covering, after, signal);
-  return { inventory, problems: [...problems, ...pruning.problems], warnings: plan.warnings };
+  const contested = describeDirectoryFights(fights, plan.apply, source.directory);
+  return { inventory, problems: [...problems, ...pruning.problems], warnings: plan.warnings, contested };
 }
 
 interface ApplyContext extends SyncDeps {
   readonly kinds: KindResolver;
   readonly source: ManifestSource;
   readonly known: ReadonlySet<string>;
+  readonly fights: FightLedger;
   readonly applied: AppliedObjects;
 }
 
 async function applyOne(
-  { clusterApi, logger, kinds, source, known, applied }: ApplyContext,
+  { clusterApi, logger, kinds, source, known, applied, fights }: ApplyContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<Diagnostic | undefined> {
@@ -133,8 +143,15 @@ async function applyOne(
   const { id, policy } = source;
   const target = { resource, object, origin: `${id}/${file}`, policy, isKnown: known.has(key) };
   try {
-    const { outcome, resourceVersion } = await applyManifest(clusterApi, target, signal);
-    applied.set(key, { resource, file, object, resourceVersion });
+    const sent = await spareContestedManifest({ clusterApi, fights, key }, target, signal);
+    if (sent === undefined) return undefined;
+    const { outcome, resourceVersion, drift } = await applyManifest(
+      clusterApi,
+      { ...target, object: sent },
+      signal,
+    );
+    if (sent === object) applied.set(key, { resource, file, object, resourceVersion });
+    if (policy === 'enforce') noteRevert(fights, key, drift, object);
     if (outcome === 'changed' || outcome === 'created')
       logger.info({ object: describeRef(ref), file, result: outcome }, 'applied a manifest');
     return undefined;

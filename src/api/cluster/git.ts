@@ -63,3 +63,9 @@ export function shortenCommit(id: string): string {
 
 /** The reason of `Drifted` while a revert or a pruning waits because it would erase data. The message has one line for each. */
 export const erasureWithheldReason = 'ErasureWithheld';
+
+/**
+ * A condition of a GitRepository while it backs off from a field that another writer keeps changing. Also the reason of
+ * its `Ready`, and of a Member's `ManifestProblems`.
+ */
+export const contestedCondition = 'Contested';

@@ -112,13 +112,17 @@ export interface GitRepositoryStatus {
    * The objects that differ from the commit and were not reverted. The first 50.
    */
   drift?: GitRepositoryStatusDrift[] | undefined;
+  /**
+   * The fields that another writer keeps changing, and the objects that keep being deleted. Their reverts are delayed. The first 50.
+   */
+  contested?: GitRepositoryStatusContested[] | undefined;
   held?: GitRepositoryStatusHeld | undefined;
   /**
    * Objects that were removed from the directory, but not deleted. The first 50.
    */
   leftOver?: string[] | undefined;
   /**
-   * Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
+   * Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
    */
   conditions?: Condition[] | undefined;
 }
@@ -159,6 +163,31 @@ export interface GitRepositoryStatusDrift {
    * The managers that set them, according to managedFields. Removing a field records no manager.
    */
   managers?: string[] | undefined;
+}
+/**
+ * One field or object.
+ */
+export interface GitRepositoryStatusContested {
+  /**
+   * Its kind, namespace and name.
+   */
+  object: string;
+  /**
+   * A path such as .spec.resources.cpus; none if the object is deleted.
+   */
+  field?: string | undefined;
+  /**
+   * The other writers, according to managedFields. A removal or deletion records none.
+   */
+  managers?: string[] | undefined;
+  /**
+   * True for an ephemeral instance that stops within a minute of its creation.
+   */
+  ephemeral?: boolean | undefined;
+  /**
+   * When it is reverted or recreated next. Absent while it matches the commit.
+   */
+  nextRevertAt?: string | undefined;
 }
 /**
  * The commit that waits for approval, and its plan.

@@ -29,6 +29,7 @@ import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import { isProblem, statusSummaryOf } from '../../api/status-summary.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
+import { evaluateManifests } from './evaluate-manifests.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
@@ -78,6 +79,7 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
     ...reading.members.flatMap(evaluateDisk),
     ...reading.members.flatMap(evaluateAddresses),
     ...reading.members.flatMap(evaluateStrays),
+    ...reading.members.flatMap(evaluateManifests),
     ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], withoutWitnesses(reading.members).length),
     ...evaluateZfs(reading.pools ?? [], withoutWitnesses(reading.members)),
     ...evaluateEncryption(reading.members, reading.pools ?? []),

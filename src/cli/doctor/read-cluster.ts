@@ -1,5 +1,6 @@
 import { request } from 'node:https';
 import { isApiError } from '../../api/api-error.ts';
+import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import { isTrue } from '../../api/conditions.ts';
 import {
   backupSchedules,
@@ -56,7 +57,9 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   const troubled = (volumes?.items ?? []).filter(
     ({ status }) => status?.member !== undefined && !isTrue(status, 'Ready'),
   );
-  const kept = repositories.items.filter(({ spec }) => spec.suspend !== true);
+  const kept = repositories.items.filter(
+    ({ spec, status }) => spec.suspend !== true || isTrue(status, suspendedByRestoreCondition),
+  );
   const [lacksQuorum, ...clocks] = await Promise.all([
     isWithoutQuorum(connection),
     ...foundMembers.items.map((member) => askForTime(member, connection)),

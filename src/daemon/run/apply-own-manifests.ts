@@ -59,6 +59,7 @@ function createPublisher(
       const merged = {
         problems: all.flatMap((one) => one.problems),
         warnings: all.flatMap((one) => one.warnings),
+        contested: all.flatMap((one) => one.contested ?? []),
       };
       if (isDeepStrictEqual(merged, published)) return;
       const edit = (status: MemberStatus): void => reportFindings(status, merged, clock.now());

@@ -21,6 +21,8 @@ export interface SyncReport {
   /** The new `Ready` condition. If it is undefined, the condition is left unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
+  /** If absent, the condition is removed. */
+  readonly contested?: ConditionText;
   /** The warnings about the enforced commit. If absent, the condition is left unchanged. */
   readonly warnings?: readonly Diagnostic[];
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;

@@ -7,10 +7,11 @@ import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { inventoryName, parseInventory, withRemovedObjects, writeInventory } from '../inventory.ts';
-import { describeRef } from '../object-ref.ts';
+import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { formatBriefly } from '../problems-condition.ts';
 import type { PruneResult } from '../prune-objects.ts';
 import type { ApplyDeps } from './apply-objects.ts';
+import { listObjectsToEnforce } from './back-off.ts';
 import { ErasureGuard } from './erasure-guard.ts';
 import { describeDrift, type Drift } from './find-drift.ts';
 import { pruneRepository } from './list-objects-to-prune.ts';
@@ -48,6 +49,7 @@ export async function enforceCommit(
       deps.events.record(state.repository, 'Warning', 'ErasureWithheld', describeWithheld(one));
   }
   state.withheld = guard.withheld;
+  if (!guard.withheld.values().some(({ cause }) => cause === 'awaitsFetch')) state.fights.endRequest();
   return problems;
 }
 
@@ -65,9 +67,11 @@ async function applyAndPrune(
   const found = (drift: Drift, about: KubernetesObject): void => {
     if (!isApplied) done[drift.fields === undefined ? 'created' : 'changed'].push(drift.object);
     else if (!isDryRun) state.healedAtMs = deps.clock.monotonicMs();
+    if (!isDryRun) state.fights.noteWrite(formatRef(refOf(about)), drift, about);
     reportObject(deps, state, kept, { drift, about });
   };
-  const problems = [...plan.problems, ...(await guard.apply({ isDryRun, found }, signal))];
+  const objects = await listObjectsToEnforce(deps, state, kept, signal);
+  const problems = [...plan.problems, ...(await guard.apply(objects, { isDryRun, found }, signal))];
   // Do not prune yet: the old objects may be needed until all of their replacements exist.
   if (problems.length + guard.withheld.size > 0 && !isApplied) return problems;
   // A later release may be unable to parse a stored file. Its objects must not be pruned because of that.

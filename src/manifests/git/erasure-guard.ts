@@ -38,8 +38,11 @@ export class ErasureGuard {
   }
 
   /** Applies the objects that may differ from the commit. Returns the problems. */
-  apply(manner: ApplyMode, signal: AbortSignal): Promise<readonly Diagnostic[]> {
-    const { objects } = this.#kept.plan;
+  apply(
+    objects: readonly PlannedObject[],
+    manner: ApplyMode,
+    signal: AbortSignal,
+  ): Promise<readonly Diagnostic[]> {
     if (manner.isDryRun) return applyObjects(this.#deps, objects, manner, signal);
     const due = objects.filter((planned) => {
       const known = findCachedApplyResult(this.#deps, planned);

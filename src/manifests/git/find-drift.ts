@@ -9,21 +9,30 @@ import { describeRef, refOf } from '../object-ref.ts';
 export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
 
 export const gitFieldManager = 'muster-git';
-const maxNamed = 10;
+export const maxDriftFields = 10;
+const maxManagers = 10;
 
 /**
  * Returns how the live object differs from the applied one, or undefined. Lists only field names, because values may be
  * secret.
  */
-export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
+export function findDrift(
+  live: KubernetesObject | undefined,
+  applied: KubernetesObject,
+  applier = gitFieldManager,
+): Drift | undefined {
   const object = describeRef(refOf(applied));
   if (live === undefined) return { object };
-  const fields = listDifferences(desiredStateOf(live), desiredStateOf(applied), '').take(maxNamed).toArray();
+  const fields = listDifferences(desiredStateOf(live), desiredStateOf(applied), '')
+    .take(maxDriftFields)
+    .toArray();
   if (fields.length === 0) return undefined;
-  const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
+  const after = new Map(listOwners(applied, applier).map(({ key, owned }) => [key, owned]));
   // The field managers that caused the drift are those that lose fields to the apply.
-  const losers = listOwners(live).filter(({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)));
-  const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, maxNamed);
+  const losers = listOwners(live, applier).filter(
+    ({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)),
+  );
+  const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, maxManagers);
   return {
     object,
     fields: fields.map((field) => sanitizeAndTruncateLine(field, 200)),
@@ -50,11 +59,11 @@ function* listDifferences(left: unknown, right: unknown, path: string): Generato
   }
 }
 
-function listOwners({ metadata: { managedFields = [] } }: KubernetesObject) {
+function listOwners({ metadata: { managedFields = [] } }: KubernetesObject, applier: string) {
   return managedFields
     .filter(isJsonObject)
     .flatMap(({ manager, operation, subresource, fieldsV1: owned }) => {
-      if (typeof manager !== 'string' || manager === gitFieldManager || subresource === 'status') return [];
+      if (typeof manager !== 'string' || manager === applier || subresource === 'status') return [];
       return [{ key: JSON.stringify([manager, operation, subresource]), manager, owned }];
     });
 }

@@ -3,9 +3,9 @@ import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { parseKey } from '../../api/resource.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
-import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { FightLedger } from '../fights/fight-ledger.ts';
 import { fetchRepository } from './fetch-repository.ts';
 import type { RepositoryState } from './repository-state.ts';
 import { readStoredCommit, deleteOrphanedRepoRecords } from './stored-commit.ts';
@@ -51,7 +51,7 @@ export async function reconcileRepositories(
       passes.add(sweepKey);
     }
     if (isGone) return undefined;
-    const state = states.get(key) ?? (await restoreState(clusterApi, repository, until));
+    const state = states.get(key) ?? (await restoreState(deps, repository, until));
     states.set(key, Object.assign(state, { repository }));
     // The new spec may name another ServiceAccount, with other permissions.
     if (before?.metadata.generation !== repository.metadata.generation) state.findings.clear();
@@ -90,7 +90,7 @@ function isNews(before: GitRepository | undefined, after: GitRepository): boolea
 }
 
 async function restoreState(
-  clusterApi: ClusterApi,
+  { clusterApi, clock }: RepositoriesDeps,
   repository: GitRepository,
   signal: AbortSignal,
 ): Promise<RepositoryState> {
@@ -99,5 +99,6 @@ async function restoreState(
   const { id, path } = repository.status?.applied ?? {};
   if (kept !== undefined) kept.isApplied = id === kept.stored.content.commit.id && path === kept.stored.path;
   const failures = { fetches: 0, passes: 0 };
-  return { repository, kept, findings: new Map(), withheld: new Map(), fetchesBegun: 0, failures };
+  const fights = new FightLedger(clock);
+  return { repository, kept, findings: new Map(), fights, withheld: new Map(), fetchesBegun: 0, failures };
 }

@@ -1,6 +1,7 @@
 import type { GitContent, GitError } from '../../api/cluster/git.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
+import type { FightLedger } from '../fights/fight-ledger.ts';
 import type { KindResolver } from '../kinds.ts';
 import type { PruneResult } from '../prune-objects.ts';
 import type { CachedApplyResult } from './apply-objects.ts';
@@ -50,6 +51,7 @@ export interface RepositoryState {
   repository: GitRepository;
   kept: EnforcedCommit | undefined;
   readonly findings: Map<string, CachedApplyResult>;
+  readonly fights: FightLedger;
   fetched?: LastFetchResult;
   fetchesBegun: number;
   /** The writes that the last pass withheld because they would erase data, by object key. */

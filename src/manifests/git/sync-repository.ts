@@ -1,5 +1,6 @@
 import { serviceAccounts } from '../../api/builtin.ts';
-import { syncRequestAnnotation } from '../../api/cluster/git.ts';
+import { contestedCondition, syncRequestAnnotation } from '../../api/cluster/git.ts';
+import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
@@ -13,6 +14,7 @@ import type { ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { reportFindings } from '../problems-condition.ts';
+import { withFights } from './back-off.ts';
 import {
   describeFetching,
   describeStatus,
@@ -49,11 +51,13 @@ export async function syncRepository(
   signal: AbortSignal,
 ): Promise<WorkResult> {
   const { clock, random } = deps;
+  const beganAtMs = clock.monotonicMs();
   const { isTroubled, ...report } = await work(deps, state, signal);
-  const stalledMs = await writeReport(deps, state.repository, report, signal);
+  const stalledMs = await writeReport(deps, state.repository, withFights(report, state), signal);
   state.failures.passes = isTroubled ? state.failures.passes + 1 : 0;
   const waits = [
     stalledMs,
+    state.fights.findRecheckMs(beganAtMs),
     isTroubled ? backoffMs(backoff, state.failures.passes, random) : undefined,
     state.refusal && Math.max(backoff.initialMs, state.refusal.retryAtMs - clock.monotonicMs()),
   ].filter((ms) => ms !== undefined);
@@ -75,6 +79,7 @@ async function work(
   if (isSuspended || (await clusterApi.get(serviceAccounts, { namespace, name }, signal)) === undefined) {
     watches.follow(keyOf(repository), []);
     state.refusal = undefined;
+    state.fights.clear();
     return describeRest(repository);
   }
   using accountApi = deps.connectAs(`system:serviceaccount:${namespace}:${name}`);
@@ -94,6 +99,7 @@ async function work(
   watches.follow(keyOf(repository), objects);
   const keys = new Set(objects.map(({ key }) => key));
   for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
+  state.fights.retain(keys);
   const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
   if (state.withheld.values().some(({ seenAfterFetch }) => seenAfterFetch === state.fetchesBegun))
     deps.requestFetch();
@@ -123,11 +129,16 @@ function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonl
 async function writeReport(
   { clusterApi, events, clock }: SyncRepositoryDeps,
   stored: GitRepository,
-  { ready, drifted, warnings, fields }: SyncReport,
+  { ready, drifted, contested, warnings, fields }: SyncReport,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const status = { ...structuredClone(stored.status), ...fields };
   if (drifted !== undefined) reportCondition(stored.metadata, status, 'Drifted', drifted, clock.now());
+  if (contested !== undefined)
+    reportCondition(stored.metadata, status, contestedCondition, contested, clock.now());
+  else status.conditions = status.conditions?.filter(({ type }) => type !== contestedCondition);
+  if (stored.spec.suspend !== true)
+    status.conditions = status.conditions?.filter(({ type }) => type !== suspendedByRestoreCondition);
   if (warnings !== undefined) reportFindings(status, { problems: [], warnings }, clock.now());
   const change = ready && reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
   const draft = { ...stored, status };

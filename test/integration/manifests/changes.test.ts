@@ -3,11 +3,17 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { configMaps } from '../../../src/api/builtin.ts';
+import type { MemberStatus } from '../../../src/api/generated/member.ts';
+import { isProblem } from '../../../src/api/status-summary.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { evaluateManifests } from '../../../src/cli/doctor/evaluate-manifests.ts';
+import { reportFindings } from '../../../src/manifests/problems-condition.ts';
 import { createManifestSync, type ManifestSync } from '../../../src/manifests/reconcile-manifests.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { buildMember } from '../../support/build-objects.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 
 const { signal } = new AbortController();
 
@@ -17,6 +23,7 @@ describe('manifests: a sync pass processes only what has changed', function () {
   let api: ClusterApiConnection;
   let directory: string;
   let sync: ManifestSync;
+  const clock = new FakeClock();
   let touched: string[] = [];
 
   const at = (name: string) => ({ name, namespace: 'default' });
@@ -50,7 +57,7 @@ describe('manifests: a sync pass processes only what has changed', function () {
       },
     };
     let revision = 0;
-    const deps = { clusterApi, logger: silentLogger, revision: () => (revision += 1) };
+    const deps = { clusterApi, logger: silentLogger, clock, revision: () => (revision += 1) };
     sync = createManifestSync(deps, { id: 'test', directory, policy: 'enforce' });
     assert.equal((await pass(true)).length, 25);
   });
@@ -72,6 +79,31 @@ describe('manifests: a sync pass processes only what has changed', function () {
     for (const name of ['c1', 'c2'])
       assert.deepEqual((await api.get(configMaps, at(name), signal))?.data, { v: '1' });
     assert.deepEqual(await pass(true), []);
+  });
+
+  it('backs off from a field that another writer keeps changing, and reports both until that ends', async () => {
+    const valueOf = async () => (await api.get(configMaps, at('c5'), signal))?.data?.['v'];
+    const seen = [];
+    for (let round = 0; round < 4; round += 1) {
+      await api.mergePatch(configMaps, at('c5'), { data: { v: 'mine' } }, { fieldManager: 'cron' }, signal);
+      await pass(true);
+      seen.push(await valueOf());
+    }
+    assert.deepEqual(seen, ['1', '1', '1', 'mine']);
+    const result = await sync({ isRecheck: true }, signal);
+    const status: MemberStatus = { state: 'Online' };
+    const member = { ...buildMember('n1'), status };
+    reportFindings(status, result, clock.now());
+    assert(isProblem(member, clock.now()));
+    assert.match(
+      evaluateManifests(member)[0]?.message ?? '',
+      /^c5\.yaml:1: ConfigMap default\/c5: cron changes \.data\.v again each time --manifests \S+ reverts it/,
+    );
+    await clock.advance(10_000);
+    await pass(true);
+    assert.equal(await valueOf(), '1');
+    await clock.advance(15_000);
+    assert.deepEqual((await sync({ isRecheck: true }, signal)).contested, []);
   });
 
   it('follows an object to another file, and creates it again after it was pruned', async () => {

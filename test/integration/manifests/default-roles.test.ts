@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { FightLedger } from '../../../src/manifests/fights/fight-ledger.ts';
 import { syncDirectory } from '../../../src/manifests/sync-directory.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
@@ -27,7 +29,7 @@ describe('manifests: the default roles after an upgrade', () => {
 
   async function sow(text: string): Promise<void> {
     const source = { id: 'default', directory: '/seeds', policy: 'seed', files: [{ file, text }] } as const;
-    const memory = { parsed: new WeakMap(), applied: new Map() };
+    const memory = { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) };
     assert.deepEqual(
       (await syncDirectory({ clusterApi, logger }, source, memory, neverAborted)).problems,
       [],

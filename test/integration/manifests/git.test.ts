@@ -23,6 +23,7 @@ import {
   notifiers,
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
+import { isProblem, statusSummaryOf } from '../../../src/api/status-summary.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
@@ -386,6 +387,51 @@ describe('daemon: a Git repository', function () {
     await waitForEvent(
       /DriftHealed: ConfigMap t\d+\/a had \.data\.value changed by kubectl-edit; GitRepository .* has reverted it/,
     );
+  });
+
+  it('backs off from a contested field and an ephemeral instance, and names both writers', async () => {
+    const muster = (line: string) =>
+      tryMuster(
+        { kubectlEnv: { ...process.env, KUBECONFIG: `${cluster.dataDir('n1')}/admin.kubeconfig` } },
+        line.split(' '),
+      );
+    const patch = (name: string, data: object) =>
+      api.mergePatch(configMaps, at(name), { data }, { fieldManager: 'kubectl-edit' }, signal);
+    await add({
+      'a.yaml': { ...buildConfigMap('a'), data: { value: '1', other: '1' } },
+      'b.yaml': buildConfigMap('b'),
+      'job.yaml': build('Instance', 'job', { image: 'a', ephemeral: true }),
+    });
+    await api.delete(instances, at('job'), {}, signal);
+    await waitForEvent(/Contested: Instance t\d+\/job is ephemeral and stops soon/);
+    assert.equal(await api.get(instances, at('job'), signal), undefined);
+    for (let round = 0; round < 3; round += 1) {
+      await editByHand('a');
+      await waitForValue('a', '1');
+    }
+    await eventually('the next run', 20_000, async () => assert(await api.get(instances, at('job'), signal)));
+
+    await Promise.all([patch('a', { value: 'mine', other: 'mine' }), editByHand('b')]);
+    await waitForValue('b', '1');
+    const repositoryNow = await eventually('the report', 10_000, async () => {
+      const seen = await read();
+      assert.equal(seen.status?.contested?.length, 2);
+      return seen;
+    });
+    assert.deepEqual((await api.get(configMaps, at('a'), signal))?.data, { value: 'mine', other: '1' });
+    const named =
+      /ConfigMap t\d+\/a: kubectl-edit changes \.data\.value again each time GitRepository t\d+\/main reverts/;
+    assert(isProblem(repositoryNow, Date.now()));
+    assert.match(statusSummaryOf(repositoryNow).reason ?? '', named);
+    const [status, doctor] = await Promise.all([muster(`git status main -n ${namespace}`), muster('doctor')]);
+    assert.deepEqual([status.code, status.stdout.split(':')[0]], [1, 'Contested']);
+    assert.match(status.stdout, named);
+    assert.match(doctor.stdout, named);
+
+    assert.match(await sync(), /^Applied/);
+    assert.equal(await valueOf('a'), '1');
+    const calm = (await read()).status;
+    assert.deepEqual([calm?.contested, findCondition(calm, 'Contested')], [undefined, undefined]);
   });
 
   it('reports drift without correcting it if so configured, until a commit changes the directory', async () => {

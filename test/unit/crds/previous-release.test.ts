@@ -13,7 +13,9 @@ import { readCrds } from '../../../src/manifests/sync-definitions.ts';
 import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
-const harmless: Readonly<Record<string, string>> = {};
+const harmless: Readonly<Record<string, string>> = {
+  'GitRepository.status.contested': 'only a report, which nothing acts on',
+};
 
 /** Such as `Instance.spec.devices.*.type=nic`. */
 function listFields(definitions: readonly unknown[]): readonly string[] {

@@ -3,6 +3,8 @@ import { apiError } from '../../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { ObjectName } from '../../../src/api/resource.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { FightLedger } from '../../../src/manifests/fights/fight-ledger.ts';
 import { syncDirectory } from '../../../src/manifests/sync-directory.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
@@ -29,7 +31,7 @@ describe('manifests: an object of a seed (apply-once) manifest', () => {
     await syncDirectory(
       { clusterApi, logger: silentLogger },
       source,
-      { parsed: new WeakMap(), applied: new Map() },
+      { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) },
       term.signal,
     );
   }
@@ -66,7 +68,7 @@ describe('manifests: a refused Secret', () => {
     const { problems } = await syncDirectory(
       { clusterApi, logger: silentLogger },
       { id: 'own', directory: '/own', policy: 'enforce', files: [{ file: 'a.yaml', text }] },
-      { parsed: new WeakMap(), applied: new Map() },
+      { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) },
       new AbortController().signal,
     );
     assert.match(problems[0]?.problem ?? '', /db: it is invalid/);

@@ -1,6 +1,12 @@
+import {
+  describeSuspensionByRestore,
+  suspendedByRestoreCondition,
+} from '../../../api/cluster/restored-repository.ts';
+import { setCondition } from '../../../api/conditions.ts';
 import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
+import type { GitRepository } from '../../../api/generated/git-repository.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
 import {
@@ -8,6 +14,7 @@ import {
   backupSchedules,
   cephClusters,
   clusters,
+  gitRepositories,
   images,
   replicators,
 } from '../../../api/generated/resources.ts';
@@ -31,6 +38,7 @@ export function resetRestoredObjects(
       suspend({ ...schedule, status: buildStatusAfterRestore(schedule, label) }),
     ),
     ...revise(replicators, holdBack),
+    ...revise(gitRepositories, (repository) => suspendRepository(repository, nowMs)),
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
     ...revise(clusters, endRequests),
@@ -64,6 +72,21 @@ function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Re
     spec,
     status: { ...status, nextRunAt: undefined },
   };
+}
+
+/**
+ * Suspends a GitRepository. Its stored commit may be as old as the backup, and the newest one describes a cluster whose
+ * hosts and disks are not back yet.
+ */
+function suspendRepository(repository: GitRepository, nowMs: number): GitRepository {
+  if (repository.spec.suspend === true) return repository;
+  const status = structuredClone(repository.status ?? {});
+  setCondition(
+    status,
+    { type: suspendedByRestoreCondition, ...describeSuspensionByRestore(repository.metadata) },
+    nowMs,
+  );
+  return { ...repository, spec: { ...repository.spec, suspend: true }, status };
 }
 
 /** Marks Ceph as not answering. If Ceph has survived, the member that polls it clears the problem with its first report. */

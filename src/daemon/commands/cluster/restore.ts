@@ -1,6 +1,9 @@
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { gitRepositories } from '../../../api/generated/resources.ts';
+import { musterGroup } from '../../../api/meta.ts';
+import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
 import type { BackupHeader } from '../../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
 import { isBucket } from '../../../backup/backup-store.ts';
@@ -157,6 +160,10 @@ async function restore(
   printProgress(
     `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens`,
   );
+  if (entries.some(({ key }) => key.startsWith(storagePrefix(musterGroup, gitRepositories.plural))))
+    printProgress(
+      'its Git repositories are suspended; when the hosts and disks are back, list them with "muster git list -A", and run "muster git resume NAME" for each',
+    );
 }
 
 function pinOf(publicKeyPem: string): string {
