@@ -204,7 +204,7 @@ spec:
                 expiresAt:
                   description: >-
                     After this time, the image is deleted as soon as no instance refers to it, and no volume or snapshot waits for
-                    it. Default never.
+                    it. Default never. One that a manifest creates after this time stays, and is downloaded only if something needs it.
                   type: string
                   format: date-time
                 description:
@@ -317,7 +317,8 @@ spec:
                 conditions:
                   description: >-
                     Imported is reported by the member that imports the image. Replicated is True when every chosen member has a
-                    copy, and Ready when at least one has. InUse is True while instances use the image.
+                    copy, and Ready when at least one has. InUse is True while instances use the image. Expired: a manifest
+                    created it after spec.expiresAt, so it is not downloaded.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -38,7 +38,8 @@ spec:
         openAPIV3Schema:
           description: >-
             Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The
-            controllers write the result to the status once, and delete the review after ten minutes. Nothing else changes.
+            controllers write the result to the status once, and delete the review after ten minutes, unless a manifest declares it.
+            Nothing else changes.
           type: object
           required: [spec]
           properties:

@@ -281,7 +281,8 @@ spec:
                   type: boolean
                 expiresAt:
                   description: >-
-                    When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
+                    When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. One that a manifest
+                    creates after this time is not taken, and stays. LXD: expires_at.
                   type: string
                   format: date-time
                 description:
@@ -357,7 +358,7 @@ spec:
                 conditions:
                   description: >-
                     Placed: it has a member. Ready: it has been taken and is available. VolumesRequested is False if a Snapshot
-                    for withVolumes was refused.
+                    for withVolumes was refused. Expired: a manifest created it after spec.expiresAt, so it is not taken.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -1,4 +1,5 @@
 import { setCondition, type ConditionChange, type ConditionText, findCondition } from './conditions.ts';
+import { createdExpiredReason } from './declared/expired.ts';
 import type { Condition, ObjectMeta } from './meta.ts';
 
 export interface StatusWithConditions {
@@ -39,7 +40,8 @@ export function reportCondition(
   if (type !== readyCondition) return change;
   if (generation !== undefined) status.observedGeneration = generation;
   const outlook = isStalled && hasLasted(status, generation, nowMs) ? 'Stalled' : 'Reconciling';
-  const told = conditionText.status === 'True' ? undefined : outlook;
+  const told =
+    conditionText.status === 'True' || conditionText.reason === createdExpiredReason ? undefined : outlook;
   status.conditions = status.conditions?.filter(
     (known) => !isOutlook(known) || (known.type === told && known.observedGeneration === generation),
   );

@@ -1,5 +1,6 @@
 import type { Event } from './builtin.ts';
 import { findCondition, isTrue, clockCondition, degradedCondition } from './conditions.ts';
+import { createdExpiredReason } from './declared/expired.ts';
 import type { Instance } from './generated/instance.ts';
 import type { Member } from './generated/member.ts';
 import type { Network } from './generated/network.ts';
@@ -102,6 +103,7 @@ function evaluateConditions(conditions: Condition[]): StatusSummary {
     return { tone: 'warn', word: contestedCondition, reason: ready.message };
   const restored = findCondition({ conditions }, suspendedByRestoreCondition);
   if (restored?.status === 'True') return { tone: 'warn', word: 'Suspended', reason: restored.message };
+  if (ready?.reason === createdExpiredReason) return { tone: 'idle', word: 'Expired', reason: ready.message };
   if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
   if (ready !== undefined && ready.status !== 'True')
     return { tone: ready.status === 'False' ? 'busy' : 'warn', word: 'Not ready', reason: ready.message };

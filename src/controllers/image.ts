@@ -1,4 +1,6 @@
 import { isWitness } from '../api/cluster/witness.ts';
+import { isTrue } from '../api/conditions.ts';
+import { isKeptExpired } from '../api/declared/expired.ts';
 import type { Image } from '../api/generated/image.ts';
 import { images as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
@@ -13,23 +15,35 @@ import { imageExpiryStep, hasExpired, type ExpiryDeps } from '../reconcilers/ima
 import { chooseImportMemberStep, type ImporterDeps } from '../reconcilers/image/importer.ts';
 import { imageReadyStep } from '../reconcilers/image/ready.ts';
 import { imageReplicasStep, type ReplicasDeps } from '../reconcilers/image/replicas.ts';
+import { keepExpiredStep, type KeepExpiredDeps } from '../reconcilers/keep-expired-step.ts';
 import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
+import { readIsDeclared } from './read-is-declared.ts';
 
-type ImageDeps = PruneRemovedMembersDeps & ExpiryDeps & ImporterDeps & InUseDeps & ReplicasDeps;
+type ImageDeps = PruneRemovedMembersDeps &
+  ExpiryDeps &
+  ImporterDeps &
+  InUseDeps &
+  KeepExpiredDeps &
+  ReplicasDeps;
 
 const expiryLookEveryMs = 60_000;
 
-export function createImageController(clusterView: ClusterView, tools: ControllerTools): Controller {
+export function createImageController(
+  clusterView: ClusterView,
+  tools: ControllerTools & { readonly clusterApi: ClusterApi },
+): Controller {
   const { informers, references, listOnlineMembers } = clusterView;
   const { images, clusters, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
   const cacheExpiryDays = (): number => clusterView.settings().imagesCacheExpiryDays;
-  const isExpired = (image: Image): boolean => hasExpired(image, nowLowerBound(clock), cacheExpiryDays());
+  const isExpired = (image: Image): boolean =>
+    !isKeptExpired(image) && hasExpired(image, nowLowerBound(clock), cacheExpiryDays());
   const listAwaiting = (image: Image): readonly (Snapshot | StorageVolume)[] => [
     ...storageVolumes.list().filter((volume) => findAwaited(volume) === keyOf(image)),
     ...snapshots.list().filter((snapshot) => findAwaitedBySnapshot(snapshot) === keyOf(image)),
@@ -44,6 +58,8 @@ export function createImageController(clusterView: ClusterView, tools: Controlle
     nowMs: () => nowLowerBound(clock),
     cacheExpiryDays,
     isAwaited: () => listAwaiting(image).length > 0,
+    isNeeded: (draft) => isTrue(draft.status, 'InUse') || listAwaiting(image).length > 0,
+    isDeclared: (signal) => readIsDeclared(clusterApi, resource, image, signal),
     remove: ({ metadata }, signal) =>
       clusterApi.delete(resource, metadata, { resourceVersion: metadata.resourceVersion ?? '' }, signal),
     hasMember: clusterView.hasMember,
@@ -64,6 +80,7 @@ export function createImageController(clusterView: ClusterView, tools: Controlle
       statusSteps: [
         pruneRemovedMembersStep,
         inUseStep,
+        keepExpiredStep,
         imageExpiryStep,
         chooseImportMemberStep,
         imageReadyStep,
@@ -71,6 +88,7 @@ export function createImageController(clusterView: ClusterView, tools: Controlle
       ],
       deletionSteps: [pruneRemovedMembersStep, inUseStep],
       depsFor,
+      summarize: (_stored, draft, unsettled) => (isKeptExpired(draft) ? unsettled : undefined),
       alsoOn: [
         enqueueOnMemberAvailability(informers, images, clock),
         enqueueOnChange(clusters, images, clock),
@@ -99,6 +117,7 @@ function findAwaited(volume: StorageVolume | undefined): string | undefined {
 }
 
 function findAwaitedBySnapshot(snapshot: Snapshot | undefined): string | undefined {
-  if (snapshot?.spec.image === undefined || snapshot.status?.takenAt !== undefined) return undefined;
+  if (snapshot?.spec.image === undefined || snapshot.status?.takenAt !== undefined || isKeptExpired(snapshot))
+    return undefined;
   return formatKey({ namespace: snapshot.metadata.namespace ?? 'default', name: snapshot.spec.image });
 }

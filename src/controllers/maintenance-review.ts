@@ -6,18 +6,20 @@ import {
   reviewExpiryStep,
   type ReviewDeps,
 } from '../reconcilers/maintenance/review.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { gatherMemberRemovalInputs } from './views/removal-view.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 import { listWorkloads, gatherHealingInputs } from './views/failure-view.ts';
+import { readIsDeclared } from './read-is-declared.ts';
 
 const sweepEveryMs = 60_000;
 
 export function createMaintenanceReviewController(
   clusterView: ClusterView,
-  tools: ControllerTools,
+  tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
   const { clock, clusterApi } = tools;
   const { maintenanceReviews: informer } = clusterView.informers;
@@ -36,7 +38,7 @@ export function createMaintenanceReviewController(
       resource,
       informer,
       statusSteps: [reviewExpiryStep, computeReviewPlanStep],
-      depsFor: ({ metadata }) => ({
+      depsFor: (stored) => ({
         ...gatherHealingInputs(clusterView, clock),
         ...view,
         supposing,
@@ -44,7 +46,9 @@ export function createMaintenanceReviewController(
         listForwards: () => clusterView.informers.forwards.list(),
         listWorkloads: () => listWorkloads(clusterView),
         listInstances: () => clusterView.informers.instances.list(),
-        remove: (signal) => clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal),
+        isDeclared: (signal) => readIsDeclared(clusterApi, resource, stored, signal),
+        remove: (signal) =>
+          clusterApi.delete(resource, stored.metadata, { uid: stored.metadata.uid ?? '' }, signal),
       }),
       alsoOn: [periodicKeys(() => informer.list().map(keyOf), sweepEveryMs, clock)],
     },

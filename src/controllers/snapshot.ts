@@ -6,6 +6,7 @@ import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { findDisruptionClaim, isMoveClaim } from '../api/instance/claim.ts';
 import { formatKey, keyOf, keyInNamespaceOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
+import { keepExpiredStep, type KeepExpiredDeps } from '../reconcilers/keep-expired-step.ts';
 import { cleanUpAbandonedImportStep } from '../reconcilers/snapshot/abandoned.ts';
 import { snapshotExpiryStep } from '../reconcilers/snapshot/expiry.ts';
 import { ownerAndFinalizerStep } from '../reconcilers/snapshot/held.ts';
@@ -25,8 +26,9 @@ import { relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueOnMemberAvailability } from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
+import { readIsDeclared } from './read-is-declared.ts';
 
-type SnapshotDeps = PlacementDeps & VolumeSnapshotsDeps;
+type SnapshotDeps = KeepExpiredDeps & PlacementDeps & VolumeSnapshotsDeps;
 
 export function createSnapshotController(
   { informers, indexes, hasMember, references }: ClusterView,
@@ -34,7 +36,8 @@ export function createSnapshotController(
 ): Controller {
   const { instances, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
-  const depsFor = ({ metadata: { namespace = 'default' } }: Snapshot): SnapshotDeps => ({
+  const depsFor = (stored: Snapshot, { namespace = 'default' } = stored.metadata): SnapshotDeps => ({
+    isDeclared: (signal) => readIsDeclared(clusterApi, resource, stored, signal),
     hasMember,
     getSource: ({ kind, name }) =>
       (kind === 'Instance' ? instances : storageVolumes).get(formatKey({ namespace, name })),
@@ -74,6 +77,7 @@ export function createSnapshotController(
       informer: snapshots,
       metadataSteps: [ownerAndFinalizerStep, deleteVolumeSnapshotsStep],
       statusSteps: [
+        keepExpiredStep,
         followMovedSourceStep,
         cleanUpAbandonedImportStep,
         snapshotPlacementStep,

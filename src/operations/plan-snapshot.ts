@@ -1,6 +1,7 @@
 import { type CaptureName, nameCapture } from '../api/capture/build-capture.ts';
 import { evaluateCapture } from '../api/capture/evaluate-capture.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
+import { isKeptExpired } from '../api/declared/expired.ts';
 import type { Operation } from '../api/generated/operation.ts';
 import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
 import { fail, type OperationFacts, type Step } from './step.ts';
@@ -34,5 +35,6 @@ export function planSnapshotWait({ operation: { spec }, snapshot }: OperationFac
   const ready = findCondition(snapshot.status, 'Ready');
   const message = `snapshot ${snapshot.metadata.name}: ${ready?.message ?? 'its member has not taken it yet'}`;
   if (ready?.reason === 'MemberOffline') return { kind: 'wait', reason: 'MemberOffline', message };
+  if (isKeptExpired(snapshot)) return fail('SnapshotNotFound', message);
   return isTrue(snapshot.status, 'Stalled') ? fail('Stalled', message) : { kind: 'wait', message };
 }

@@ -37,7 +37,7 @@ export interface ImageSpec {
    */
   cached?: boolean | undefined;
   /**
-   * After this time, the image is deleted as soon as no instance refers to it, and no volume or snapshot waits for it. Default never.
+   * After this time, the image is deleted as soon as no instance refers to it, and no volume or snapshot waits for it. Default never. One that a manifest creates after this time stays, and is downloaded only if something needs it.
    */
   expiresAt?: string | undefined;
   /**
@@ -147,7 +147,7 @@ export interface ImageStatus {
    */
   members?: ImageStatusMember[] | undefined;
   /**
-   * Imported is reported by the member that imports the image. Replicated is True when every chosen member has a copy, and Ready when at least one has. InUse is True while instances use the image.
+   * Imported is reported by the member that imports the image. Replicated is True when every chosen member has a copy, and Ready when at least one has. InUse is True while instances use the image. Expired: a manifest created it after spec.expiresAt, so it is not downloaded.
    */
   conditions?: Condition[] | undefined;
 }

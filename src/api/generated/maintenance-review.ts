@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The controllers write the result to the status once, and delete the review after ten minutes. Nothing else changes.
+ * Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The controllers write the result to the status once, and delete the review after ten minutes, unless a manifest declares it. Nothing else changes.
  */
 export interface MaintenanceReview {
   apiVersion: string;

@@ -52,7 +52,7 @@ export interface SnapshotSpec {
    */
   stateful?: boolean | undefined;
   /**
-   * When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. LXD: expires_at.
+   * When the snapshot is deleted automatically, such as 2027-01-31T12:00:00Z. Default never. One that a manifest creates after this time is not taken, and stays. LXD: expires_at.
    */
   expiresAt?: string | undefined;
   /**
@@ -162,7 +162,7 @@ export interface SnapshotStatus {
   sequence?: number | undefined;
   capture?: SnapshotStatusCapture | undefined;
   /**
-   * Placed: it has a member. Ready: it has been taken and is available. VolumesRequested is False if a Snapshot for withVolumes was refused.
+   * Placed: it has a member. Ready: it has been taken and is available. VolumesRequested is False if a Snapshot for withVolumes was refused. Expired: a manifest created it after spec.expiresAt, so it is not taken.
    */
   conditions?: Condition[] | undefined;
 }

@@ -1,3 +1,4 @@
+import { isKeptExpired } from '../declared/expired.ts';
 import type { Image } from '../generated/image.ts';
 
 /** Ends the message of an import or update whose download was unusable. */
@@ -5,8 +6,8 @@ export const permanentFailureNote =
   'this failure is permanent: the image is downloaded again only when its source changes';
 
 /** The member that gets the image from its source; undefined until one is chosen. */
-export function importingMemberOf({ spec: { source }, status }: Image): string | undefined {
-  return source.member ?? status?.importer;
+export function importingMemberOf(image: Image): string | undefined {
+  return isKeptExpired(image) ? undefined : (image.spec.source.member ?? image.status?.importer);
 }
 
 /** The members that have a complete copy. */

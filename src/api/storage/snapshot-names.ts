@@ -1,6 +1,7 @@
 import { compareText } from '../../base/compare-text.ts';
 import type { Snapshot, SnapshotOf } from '../generated/snapshot.ts';
 import { nameVolumeSnapshot } from './snapshot-source.ts';
+import { isKeptExpired } from '../declared/expired.ts';
 
 /** A parsed snapshot argument, such as `web/before`. */
 export interface SnapshotArgument {
@@ -35,6 +36,7 @@ export function selectSnapshots(all: readonly Snapshot[], kind: string): readonl
   const revisionOf = ({ metadata }: Snapshot): number => Number(metadata.resourceVersion ?? 0);
   return all
     .filter(({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined)
+    .filter((snapshot) => !isKeptExpired(snapshot))
     .toSorted(
       (a, b) =>
         compareText(timeOf(a), timeOf(b)) || sequenceOf(a) - sequenceOf(b) || revisionOf(a) - revisionOf(b),

@@ -1,4 +1,5 @@
 import { serviceAccounts } from '../../api/builtin.ts';
+import { isDeclared } from '../../api/declared/declaring-managers.ts';
 import type { ObjectMeta } from '../../api/meta.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
@@ -75,6 +76,8 @@ async function reconcileTokenSecret(
   if (accountName === undefined || metadata.deletionTimestamp !== undefined) return;
   const account = findAccount(context, metadata, accountName);
   if (account === undefined) {
+    // A declared Secret without a token waits for its ServiceAccount, because its manifest would create it again.
+    if (isDeclared({ metadata }) && asObject(secret['data'])['token'] === undefined) return;
     const fields = { secret: `${metadata.namespace ?? ''}/${metadata.name}` };
     context.logger.info(fields, 'deleting the token of a deleted ServiceAccount');
     await deleteStoredObject(context, { kind, object: secret }, 'Background');

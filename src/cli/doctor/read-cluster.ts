@@ -2,6 +2,7 @@ import { request } from 'node:https';
 import { isApiError } from '../../api/api-error.ts';
 import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import { isTrue } from '../../api/conditions.ts';
+import { isKeptExpired } from '../../api/declared/expired.ts';
 import {
   backupSchedules,
   cephClusters,
@@ -74,7 +75,14 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     ceph: cephs?.items[0],
     cephDisks: disks?.items ?? [],
     pools: pools.items,
-    others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept, ...troubled],
+    others: [
+      ...pools.items,
+      ...nets.items,
+      ...foundImages.items.filter((image) => !isKeptExpired(image)),
+      ...links.items,
+      ...kept,
+      ...troubled,
+    ],
     replicators: foundReplicators.items,
     ...(schedules && { backups: { schedules: schedules.items, nowMs: systemClock.now() } }),
     clockSkewMs: new Map(

@@ -22,6 +22,7 @@ import { plannedVolumeReservations } from './carried-volumes.ts';
 import { createBootOrderLookups } from './maintenance-view.ts';
 import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { isKeptExpired } from '../../api/declared/expired.ts';
 
 /** The inputs for healing, and for predicting it. */
 export function gatherHealingInputs(clusterView: ClusterView, clock: Clock): FailureDeps {
@@ -117,7 +118,7 @@ function gatherFacts(
     hasImage: images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')) !== undefined,
     hasSnapshots: indexes.snapshotsBySource
       .of(keyOf(instance))
-      .some(({ spec }) => spec.of.kind === 'Instance'),
+      .some((one) => one.spec.of.kind === 'Instance' && !isKeptExpired(one)),
     isPoolShared: findSharedPool(informers, findRootDisk(devices)?.pool) !== undefined,
     freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
       .filter(isFree)

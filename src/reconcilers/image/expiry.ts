@@ -9,6 +9,7 @@ export interface ExpiryDeps {
   readonly cacheExpiryDays: () => number;
   /** Whether a volume or a snapshot has yet to be filled from the image. */
   readonly isAwaited: () => boolean;
+  readonly isDeclared: (signal: AbortSignal) => Promise<boolean>;
   /** Deletes conditionally on the version read, because a user may just have changed the expiry. */
   readonly remove: (image: Image, signal: AbortSignal) => Promise<void>;
 }
@@ -17,8 +18,10 @@ const dayMs = 24 * 3_600_000;
 
 /** Deletes an expired image. Runs after `inUseStep`, whose condition records since when the image has been unused. */
 export const imageExpiryStep: Step<Draft<Image>, ExpiryDeps> = {
-  async run(draft, { nowMs, cacheExpiryDays, isAwaited, remove }, signal) {
-    if (hasExpired(draft, nowMs(), cacheExpiryDays()) && !isAwaited()) await remove(draft, signal);
+  async run(draft, { nowMs, cacheExpiryDays, isAwaited, isDeclared, remove }, signal) {
+    if (!hasExpired(draft, nowMs(), cacheExpiryDays()) || isAwaited()) return settled;
+    // A declared image is exempt from the cache's expiry, because its manifest would download it again.
+    if (hasExpired(draft, nowMs(), 0) || !(await isDeclared(signal))) await remove(draft, signal);
     return settled;
   },
 };

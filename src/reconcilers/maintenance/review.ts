@@ -34,6 +34,7 @@ export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly listWorkloads: () => readonly Workload[];
   /** Runs a query as if the member had the given state. */
   readonly supposing: <T>(member: Member, ask: () => T) => T;
+  readonly isDeclared: (signal: AbortSignal) => Promise<boolean>;
   readonly remove: (signal: AbortSignal) => Promise<void>;
 }
 
@@ -45,10 +46,13 @@ interface Plan extends Pick<MaintenanceReviewStatus, 'loss' | 'obstacles' | 'quo
 const shownMax = 1_000;
 const keptMs = 600_000;
 
-/** Deletes reviews that their clients left behind. */
-export const reviewExpiryStep: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'>> = {
-  async run({ metadata: { creationTimestamp = '' } }, { nowMs, remove }, signal) {
-    if (nowMs() - Date.parse(creationTimestamp) > keptMs) await remove(signal);
+/** Deletes reviews that their clients left behind. A declared one stays, because its manifest would create it again. */
+export const reviewExpiryStep: Step<
+  MaintenanceReview,
+  Pick<ReviewDeps, 'isDeclared' | 'nowMs' | 'remove'>
+> = {
+  async run({ metadata: { creationTimestamp = '' } }, { isDeclared, nowMs, remove }, signal) {
+    if (nowMs() - Date.parse(creationTimestamp) > keptMs && !(await isDeclared(signal))) await remove(signal);
     return settled;
   },
 };

@@ -30,6 +30,7 @@ import {
   placeRestoredInstance,
 } from './create-disks.ts';
 import { placementTimeoutMs } from './deliver-disk.ts';
+import { isKeptExpired } from '../../api/declared/expired.ts';
 
 type Kept = NonNullable<TrashItemSpec['snapshots']>[number];
 
@@ -141,6 +142,7 @@ export async function awaitSnapshots(job: RestoreJob, subject: InstanceOrVolume)
   const isPending = (one: Snapshot): boolean =>
     findSource(one)?.uid === subject.metadata.uid &&
     !isReady(one) &&
+    !isKeptExpired(one) &&
     findCondition(one.status, readyCondition)?.reason !== 'Gone';
   await poll(own, snapshotsMs, async () => !(await listExistingObjects(job, snapshots)).some(isPending));
 }

@@ -205,9 +205,12 @@ describe('apiserver: bearer tokens', function () {
       assert.equal(username, 'system:serviceaccount:default:second');
     });
 
-    it('deletes a token Secret whose ServiceAccount is missing, and refuses one that names none', async () => {
-      await apply(secret('nobody'));
+    it('deletes a token Secret whose ServiceAccount is missing, unless it is declared, and refuses one that names none', async () => {
+      await apply(secret('late'));
+      assert.equal((await kubectl.run(['create', '-f', '-'], secret('nobody'))).code, 0);
       await isGone('nobody-token');
+      await apply(account('late'));
+      assert.notEqual(await whoIs(await readToken('late-token')), 401);
       const nameless =
         '{apiVersion: v1, kind: Secret, metadata: {name: x}, type: kubernetes.io/service-account-token}';
       const { stderr } = await kubectl.run(['apply', '-f', '-'], nameless);

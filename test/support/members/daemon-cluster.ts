@@ -80,7 +80,7 @@ export class DaemonCluster implements AsyncDisposable {
   async start(
     name: string,
     manifests: readonly string[] = [],
-    drivers: 'real' | 'sim' = 'real',
+    drivers: 'isolated' | 'real' | 'sim' = 'real',
   ): Promise<void> {
     const dataDir = describeDataDir(this.dataDir(name));
     await ensureControllerCertificate(dataDir, (await requireConfig(dataDir)).name, systemClock);

@@ -22,6 +22,7 @@ import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { restoreObject } from './restore-object.ts';
 import { trackUpdate } from './track-update.ts';
 import { type WriteOptions, parseWriteOptions, reportFieldValidation } from './write-options.ts';
+import { markIfExpired } from './mark-if-expired.ts';
 
 const maxGenerateAttempts = 8;
 const longestName = 253; // names are truncated, because they are logged before they are validated
@@ -95,13 +96,14 @@ async function insertOnce(
   await exchange.pace();
   const admission = { operation: 'create', kind, place, user, object: prepared } as const;
   const { object: admitted, conditions, companions } = admitWrite(admission, deps);
-  const object = updateManagedFields(tracking ?? trackUpdate(context, { input, options }), {
+  const tracked = updateManagedFields(tracking ?? trackUpdate(context, { input, options }), {
     stored: undefined,
     object: admitted,
     isChanged: true,
     time: formatTimestamp(deps.clock.now()),
     findType: typesOfKind(deps.registry, kind),
   });
+  const object = markIfExpired(kind, tracked, deps.clock.now());
   const key = storageKey(kind.prefix, place);
   const write = {
     operation: { kind: 'put', key, value: kind.codec.encode(object) },

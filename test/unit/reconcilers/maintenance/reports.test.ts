@@ -45,6 +45,7 @@ const deps: ReviewDeps = {
     countOtherVoters: (member) => ({ all: 2, online: member === 'c' ? 1 : 2 }),
   },
   supposing: (_member, ask) => ask(),
+  isDeclared: () => Promise.resolve(false),
   remove: () => Promise.reject(new Error('removed')),
 };
 
@@ -92,12 +93,14 @@ describe('reconcilers/maintenance: what is reported', () => {
     ]);
   });
 
-  it('a maintenance review is answered once, and deleted after ten minutes', async () => {
+  it('a maintenance review is answered once, and deleted after ten minutes unless it is declared', async () => {
     const status = { conditions: [buildCondition('Ready', { message: 'then' })] };
     const review = { ...buildReview({ action: 'Rebalance' }), status };
     assert.equal(await runStep(computeReviewPlanStep, review, deps), 'settled: then');
     assert.equal(await runStep(reviewExpiryStep, review, deps), 'settled');
     await assert.rejects(runStep(reviewExpiryStep, buildReview(review.spec, 49), deps), /removed/);
+    const declared = { ...deps, isDeclared: () => Promise.resolve(true) };
+    assert.equal(await runStep(reviewExpiryStep, buildReview(review.spec, 49), declared), 'settled');
   });
 
   for (const [name, evacuated, databaseRole, want] of [
