@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: request, loss: the record that it was carried out }
           description: >-
             Restores from a cluster backup. With spec.of, it recreates an instance, a volume or a namespace in the running
             cluster. With spec.items, it refills existing objects that have lost their data, and never overwrites a disk.

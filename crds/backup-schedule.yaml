@@ -44,6 +44,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: state, loss: its restore points }
           description: >-
             Backs up the cluster on a schedule: the store, instance disks, volumes and images. Backups contain every Secret and
             the CA key, so writing a schedule requires permission to get /muster/v1/backup. Deleting a schedule keeps its backups.

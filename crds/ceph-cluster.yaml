@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: state, loss: its monitors and their data }
           description: >-
             A Ceph cluster that the members run: monitors, managers and metadata servers on up to three members, and an OSD on
             each CephDisk. A StoragePool uses it with ceph.managed or cephfs.managed. It is removed only when no pool uses it and

@@ -44,6 +44,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: state, loss: the data on its disk }
           description: >-
             A member's disk that stores data of the CephCluster. It must be empty, and is formatted once. When the object is
             deleted, its data first moves to other disks, and then the disk is wiped. With the annotation muster.dev/force-removal

@@ -36,6 +36,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             A named set of members that placement can target, such as those with a certain disk, CPU or owner. Members list their
             groups in spec.groups. Every member starts in the group "default".

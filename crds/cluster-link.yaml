@@ -59,6 +59,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: state, loss: its trust with the other cluster }
           description: >-
             A trust relationship with another cluster. One side issues a token and the other uses it; each then authenticates the
             other by a key that is used only for this link. Deleting the link revokes it.

@@ -46,6 +46,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: the cluster }
           description: >-
             The cluster-wide settings. There is exactly one Cluster, named "cluster", which `musterd init` creates. An omitted
             field has its documented default, even if an upgrade changes that default.

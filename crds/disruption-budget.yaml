@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: limit }
           description: >-
             Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and
             rebalancing. An instance is available while it is running, Serving and not moving.

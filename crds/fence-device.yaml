@@ -50,6 +50,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: limit }
           description: >-
             A device that can power off a member's host: a BMC, a PDU or a hypervisor. If a member has one, its instances are
             healed only after the device reports that the host is off. Anyone who may write a FenceDevice can run programs as root

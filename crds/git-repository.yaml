@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             A directory in a Git repository that the cluster applies continuously, with the permissions of a ServiceAccount.
             Deleting the GitRepository keeps its objects.
@@ -151,9 +152,9 @@ spec:
                   maximum: 86400
                 prune:
                   description: >-
-                    Which objects are deleted when they are removed from the directory. KeepData, the default: all except
-                    instances, volumes, snapshots, images and the objects that contain them. An object's annotation
-                    muster.dev/prune, always or never, takes precedence.
+                    Which objects are deleted when they are removed from the directory. KeepData, the default: those that a
+                    revert brings back completely. All: also those with disks or other state. With either, an object stays while
+                    another relies on it. An object's annotation muster.dev/prune, always or never, takes precedence.
                   type: string
                   enum: [KeepData, All, Nothing]
                 allowEmpty:
@@ -328,6 +329,30 @@ spec:
                     description: The kind, namespace and name of an object.
                     type: string
                     x-muster-ref: none
+                leftOverReasons:
+                  description: Why each object of leftOver was not deleted. Each sync judges them again.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One object.
+                    type: object
+                    required: [object, reason, message]
+                    properties:
+                      object:
+                        description: Its entry in leftOver.
+                        type: string
+                        x-muster-ref: none
+                      reason:
+                        description: >-
+                          Exempt: by spec.prune or its annotation. HoldsState: a revert would not bring it back. InUse: an object
+                          that stays relies on it. Limit: it limits an object that stays. Waiting: another object is deleted or
+                          applied first. NotDeleted: its deletion has failed or is withheld.
+                        type: string
+                        x-muster-ref: none
+                      message:
+                        description: The details. They name only objects that the ServiceAccount may read.
+                        type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
                     Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps

@@ -32,6 +32,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: access, loss: its certificates }
           description: >-
             A user or program that logs in with its own client certificates. The object's name is the user name. Deleting it
             immediately revokes all its certificates on every member. RBAC defines its permissions.

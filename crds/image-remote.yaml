@@ -32,6 +32,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             An image server for all namespaces. Members may reach it at any address, including private ones, which an Image's own
             URL may not use. LXD: a remote with the protocol simplestreams or oci.

@@ -57,6 +57,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its file }
           description: >-
             A root file system or disk from which instances are created. It is identified by the SHA-256 of its file, and
             replicated to as many members as the Cluster's imagesMinimalReplica requires. The sub-resource content is the file

@@ -44,6 +44,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: the disks of its replicas }
           description: >-
             Maintains a number of instances from one template. When the template changes, they are deleted with their root disks
             and recreated, one at a time, unless updateStrategy.type is InPlace.

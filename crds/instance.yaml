@@ -71,6 +71,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its root disk and addresses }
           description: >-
             A system container or virtual machine, created from an image and placed on one member. It stays on that member until
             it is moved, and keeps running while musterd restarts.

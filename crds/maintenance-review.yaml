@@ -36,6 +36,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             Previews what an evacuation, a restore, a round of rebalancing, a member's failure or its removal would do now. The
             controllers write the result to the status once, and delete the review after ten minutes, unless a manifest declares it.

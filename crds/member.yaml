@@ -67,6 +67,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: the membership of its host }
           description: >-
             A host in the cluster. The Member is created when the host joins (`musterd join`); deleting it removes the host from
             the cluster.

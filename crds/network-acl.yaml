@@ -36,6 +36,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: limit }
           description: >-
             Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to
             the NICs that list it. An ACL in muster-system or default applies to all NICs on the Networks that list it; a

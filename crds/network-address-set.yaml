@@ -32,6 +32,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: A named list of addresses for the rules of NetworkACLs in the same namespace.
           type: object
           required: [spec]

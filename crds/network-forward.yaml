@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             Forwards connections from an address to instances in its namespace. With several targets, it is a load balancer.
           type: object

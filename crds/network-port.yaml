@@ -62,6 +62,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             One NIC of an instance on a network that spans the members. It reserves the NIC's addresses in the whole cluster,
             across stops and moves. Controllers create and delete it; users only read it.

@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             Publishes instance names to DNS servers outside the cluster. Every member is a hidden primary of the zone: it notifies
             the peers of each change and serves zone transfers, on the Cluster's zonePort.

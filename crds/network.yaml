@@ -60,6 +60,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: state, loss: the subnet that was chosen for it }
           description: >-
             A network for instances, with the same name on every member. A bridge has the same subnet and gateway everywhere;
             bridge.mode controls whether it spans the members.

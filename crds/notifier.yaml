@@ -36,6 +36,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             Sends chosen Events to a webhook, in signed POST requests from the leader. Writing one needs permission to read its
             Secret and the Events of all namespaces.

@@ -48,6 +48,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: request, loss: the record that it was carried out }
           description: >-
             A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who
             created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be

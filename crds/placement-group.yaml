@@ -50,6 +50,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             A policy for distributing related instances over the members. Instances refer to the group in
             spec.placement.placementGroup. It applies when an instance is placed; changing it moves nothing.

@@ -46,6 +46,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             Settings that several instances share. A change applies to every instance that uses the profile: immediately if
             possible, otherwise at the instance's next start.

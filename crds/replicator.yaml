@@ -57,6 +57,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: limit }
           description: >-
             Replicates all instances and volumes of its namespace, which must be the leader, to the standby namespace with the
             same name in a linked cluster. It creates a Transfer for each of them, and deletes nothing in the other cluster.

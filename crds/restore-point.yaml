@@ -34,6 +34,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: nothing }
           description: >-
             The instances and volumes of one namespace in one finished cluster backup. The cluster creates it, and deletes it with
             the backup or its schedule; users can only read it. An Operation with the action RestoreBackup restores from it.

@@ -32,6 +32,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: limit }
           description: >-
             Limits what the objects in a namespace may request. It only forbids: host resources still need a grant in hostAccess
             of the Cluster. Permissions within the namespace are not enough to change or delete it. The annotation

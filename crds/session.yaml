@@ -40,6 +40,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: access }
           description: >-
             A browser session of the web page. Only members can create one, when a user signs in. Deleting it signs the browser
             out on every member.

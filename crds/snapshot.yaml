@@ -57,6 +57,7 @@ spec:
           jsonPath: .status.capture.consistency
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its data }
           description: >-
             A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even
             while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in

@@ -56,6 +56,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its disks and its trash }
           description: >-
             Storage for instance disks and volumes, with the same name on every member: a driver, its settings, and
             member-specific settings. On a member that is down, the pool is created when the member is back.

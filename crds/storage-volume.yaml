@@ -57,6 +57,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its data }
           description: >-
             A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run
             on the volume's member. Its files have the same owners in each of those instances.

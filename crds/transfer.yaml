@@ -52,6 +52,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: request, loss: the record that it was carried out }
           description: >-
             Copies or moves an instance with its volumes, or one volume, between this namespace and the one with the same name in
             a linked cluster, or to another namespace in this cluster. It runs once, and again each time spec.request changes.

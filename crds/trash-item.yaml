@@ -39,6 +39,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
+          x-muster-removal: { holds: data, loss: its disk }
           description: >-
             A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the
             Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for

@@ -8,6 +8,7 @@ import { buildMarksModule, buildMarksPage, parseMarks } from './generate/build-m
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
 import { buildProfile } from './generate/build-profile.ts';
 import { buildReferencesModule } from './generate/build-references-module.ts';
+import { buildRemovalRulesModule } from './generate/build-removal-rules-module.ts';
 import { buildSchemas } from './generate/build-schemas.ts';
 import { root } from './root.ts';
 
@@ -20,6 +21,7 @@ const marks = parseMarks(await read('src/api/marks/marks.yaml'));
 const modules = await buildModules(kinds);
 modules.set('marks.ts', buildMarksModule(marks));
 modules.set('references.ts', buildReferencesModule(kinds));
+modules.set('removal-rules.ts', buildRemovalRulesModule(kinds));
 await keep('src/api/generated', modules);
 await keepPart('docs/reference/labels-and-annotations.md', (text) => buildMarksPage(marks, text));
 await keepPart('docs/adr/index.md', () => buildDecisionIndex(join(root, 'docs/adr')));

@@ -16,6 +16,7 @@ export interface Schema {
   default?: unknown;
   format?: string;
   'x-muster-ref'?: unknown;
+  'x-muster-removal'?: unknown;
   'x-kubernetes-preserve-unknown-fields'?: boolean;
   'x-kubernetes-int-or-string'?: boolean;
 }

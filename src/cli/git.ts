@@ -96,7 +96,10 @@ export async function showRepository(connection: ClusterConnection, name: string
     Contested: findCondition(status, contestedCondition)?.message.split('\n'),
     Drifted: drift,
     Withheld: withheld,
-    'Removed from the repository, but not deleted': status.leftOver,
+    'Removed from the repository, but not deleted': status.leftOver?.map((object) => {
+      const found = status.leftOverReasons?.find((one) => one.object === object);
+      return found === undefined ? object : `${object}: ${found.message}`;
+    }),
     Warnings: warning && [warning.message],
   };
   console.log(`${reason}: ${message}`);

@@ -5,6 +5,7 @@ import type { ObjectName, Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { describePendingDeletion } from './describe-pending-deletion.ts';
 import { findDrift, type Drift } from './git/find-drift.ts';
 
 export const manifestFieldManager = 'muster-manifests';
@@ -48,9 +49,7 @@ export async function applyManifest(
   const isLeaving = live?.metadata.deletionTimestamp !== undefined;
   if ((live === undefined || isLeaving) && policy === 'seed' && isKnown)
     return resultOf('deleted-by-user', live);
-  if (isLeaving) {
-    throw new Error('it is being deleted, and will be recreated afterwards');
-  }
+  if (isLeaving) throw new Error(describePendingDeletion(live));
   if (policy === 'seed' && live !== undefined && isSown(desired, live)) return resultOf('unchanged', live);
   const applied = await apply(clusterApi, { ...target, object: desired }, signal);
   const drift = findDrift(live, applied, manifestFieldManager);

@@ -13,6 +13,8 @@ type AnyResource = Resource<KubernetesObject>;
 /** Resolves the kinds of manifests to API resources, including users' own kinds. */
 export interface KindResolver {
   find(ref: Pick<ObjectRef, 'apiVersion' | 'kind'>): AnyResource | undefined;
+  /** Returns each version of each kind. */
+  list(): readonly AnyResource[];
   /** Adds the default namespace to a namespaced object, and removes the namespace from a cluster-scoped one. */
   complete(object: KubernetesObject, namespace?: string): KubernetesObject;
   /** Returns `; did you mean …?` for a kind that is near a known one, else an empty string. */
@@ -59,6 +61,7 @@ function createKinds(resources: readonly AnyResource[]): KindResolver {
   const find: KindResolver['find'] = (ref) => kinds.get(formatKind(ref));
   return {
     find,
+    list: () => [...kinds.values()],
     complete(object, usual = defaultNamespace) {
       const resource = find(object);
       if (resource === undefined) return object;

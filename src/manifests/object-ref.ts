@@ -19,6 +19,10 @@ export function formatRef({ apiVersion, kind, namespace, name }: ObjectRef): str
   return `${kind}.${group}/${namespace ?? ''}/${name}`;
 }
 
+export function keyOfObject(object: KubernetesObject): string {
+  return formatRef(refOf(object));
+}
+
 /** Returns a display name, such as `Instance default/web`. */
 export function describeRef({ kind, namespace, name }: ObjectRef): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;

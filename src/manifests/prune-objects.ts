@@ -4,47 +4,64 @@ import { describeError } from '../base/describe-error.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { removedObjectsPseudoFile } from './inventory.ts';
-import type { KindResolver } from './kinds.ts';
-import { describeRef, type ObjectRef } from './object-ref.ts';
+import { describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
+import { listRemovedObjects } from './plan-directory.ts';
+import type { JudgePruning, PruneJudge, PruneRequest, Retention } from './prune-judge.ts';
 
 export interface PruneDeps {
-  readonly clusterApi: Pick<ClusterApi, 'delete' | 'get'>;
-  readonly kinds: KindResolver;
-  /** The prefix of the file name in its objects' annotation. */
-  readonly source: string;
-  readonly isExemptFromPruning?: (live: KubernetesObject) => boolean;
+  readonly clusterApi: Pick<ClusterApi, 'delete'>;
+  readonly judgePruning: JudgePruning;
   /** Called just before each deletion, which it can veto. */
   readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
 }
 
+export interface LeftOver {
+  readonly ref: ObjectRef;
+  readonly retention: Retention;
+}
+
 export interface PruneResult {
   readonly deleted: ObjectRef[];
-  /** Objects that were spared or could not be deleted. They stay in the inventory. */
-  readonly remaining: ObjectRef[];
+  /** Objects that were kept or could not be deleted. They stay in the inventory. */
+  readonly remaining: LeftOver[];
   readonly problems: Diagnostic[];
 }
 
-/** Deletes those of the objects whose annotation still names this source. */
+/** Deletes the objects that have left the manifests, as far as the judge allows. A failure keeps only what that object relies on. */
 export async function pruneObjects(
   deps: PruneDeps,
-  refs: readonly ObjectRef[],
+  request: PruneRequest,
   signal: AbortSignal,
 ): Promise<PruneResult> {
   const pruning: PruneResult = { deleted: [], remaining: [], problems: [] };
-  for (const ref of refs) {
-    try {
-      const fate = await pruneOne(deps, ref, signal);
-      if (fate !== undefined) pruning[fate].push(ref);
-    } catch (error) {
-      signal.throwIfAborted();
-      pruning.remaining.push(ref);
-      pruning.problems.push({
-        file: removedObjectsPseudoFile,
-        problem: `deleting ${describeRef(ref)}: ${describeError(error)}`,
+  if (!hasRemovedObjects(request)) return pruning;
+  const judge = await deps.judgePruning(request, signal);
+  for (const live of judge.objects) {
+    const ref = refOf(live);
+    let retention = judge.findRetention(live) ?? findWait(judge, live);
+    if (retention === undefined) {
+      const failure = await remove(deps, request, live, signal).catch((error: unknown) => {
+        signal.throwIfAborted();
+        const problem = `deleting ${describeRef(ref)}: ${describeError(error)}`;
+        pruning.problems.push({ file: removedObjectsPseudoFile, problem });
+        return 'its deletion has failed';
       });
+      retention = failure === undefined ? undefined : { reason: 'NotDeleted', describe: () => failure };
+      if (retention !== undefined) judge.keep(live, retention);
     }
+    if (retention === undefined) pruning.deleted.push(ref);
+    else pruning.remaining.push({ ref, retention });
   }
   return pruning;
+}
+
+export function hasRemovedObjects({ before, after }: Pick<PruneRequest, 'after' | 'before'>): boolean {
+  return listRemovedObjects(before, new Set([...after.values()].flat().map(formatRef))).length > 0;
+}
+
+/** Whether an object only waits for another's deletion, so that the next pass should follow soon. */
+export function isWaiting({ remaining }: PruneResult): boolean {
+  return remaining.some(({ retention }) => retention.reason === 'Waiting');
 }
 
 /** Returns the source that manages the object, from its annotation. */
@@ -52,19 +69,22 @@ export function sourceOf(object: KubernetesObject | undefined): string | undefin
   return object?.metadata.annotations?.[manifestAnnotation]?.split('/', 1)[0];
 }
 
-async function pruneOne(
-  { clusterApi, kinds, source, isExemptFromPruning, mayDelete }: PruneDeps,
-  ref: ObjectRef,
+function findWait(judge: PruneJudge, live: KubernetesObject): Retention | undefined {
+  const other = judge.findBlocker(live);
+  return other && { reason: 'Waiting', other, describe: (name) => `it is deleted once ${name} is gone` };
+}
+
+/** Returns why the object was not deleted. */
+async function remove(
+  { clusterApi, mayDelete }: PruneDeps,
+  { kinds }: PruneRequest,
+  live: KubernetesObject,
   signal: AbortSignal,
-): Promise<'deleted' | 'remaining' | undefined> {
-  const resource = kinds.find(ref);
-  // The objects of a kind that no longer exists were deleted with it.
-  if (resource === undefined) return undefined;
-  const live = await clusterApi.get(resource, ref, signal);
-  // The object is not pruned if another source or a user has taken it over.
-  if (live === undefined || sourceOf(live) !== source) return undefined;
-  if (isExemptFromPruning?.(live) === true || (await mayDelete?.(live)) === false) return 'remaining';
+): Promise<string | undefined> {
+  if ((await mayDelete?.(live)) === false) return 'its deletion is withheld, because it may erase data';
+  const resource = kinds.find(live);
   const { uid } = live.metadata;
-  await clusterApi.delete(resource, ref, uid === undefined ? {} : { uid }, signal);
-  return 'deleted';
+  if (resource !== undefined)
+    await clusterApi.delete(resource, refOf(live), uid === undefined ? {} : { uid }, signal);
+  return undefined;
 }

@@ -5,10 +5,8 @@ import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
 import { backoffMs, isAborted, pause, type Random } from '../runtime/backoff.ts';
-import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { alignTimer } from '../base/align-timer.ts';
-import type { Logger } from '../base/logger.ts';
 import { invalidateChangedObjects } from './applied-objects.ts';
 import { FightLedger } from './fights/fight-ledger.ts';
 import { inventoryName } from './inventory.ts';
@@ -22,8 +20,7 @@ import {
   type SyncResult,
 } from './sync-directory.ts';
 
-export interface ManifestsDeps {
-  readonly clusterApi: ClusterApi;
+export interface ManifestsDeps extends SyncDeps {
   readonly events: EventRecorder;
   /** Returns the store's revision. */
   readonly revision: () => number;
@@ -31,7 +28,6 @@ export interface ManifestsDeps {
   readonly publish?: (findings: ManifestFindings, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 // An editor or a checkout writes many files, so one pass after the writes have stopped is enough.
@@ -71,7 +67,7 @@ export async function reconcileManifests(
       recheckAtMs = Math.min(recheckAtMs, clock.monotonicMs() + (result.recheckMs ?? Infinity));
       report(result);
       await deps.publish?.(result, signal);
-      return result.problems.length === 0;
+      return result.problems.length === 0 && !result.isWaiting;
     } catch (error) {
       if (isAborted(signal)) return true;
       // While the member starts, or has no quorum, a few failures are normal.

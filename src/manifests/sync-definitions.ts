@@ -28,8 +28,8 @@ export async function readCrds(directory: string): Promise<CustomResourceDefinit
   // One file at a time, so that a new leader serves its followers between them.
   for (const name of names) {
     const text = await readFile(path.join(directory, name), 'utf8');
-    // `x-muster-ref` is only for the generator.
-    const served = text.replaceAll(/^ *x-muster-ref:\s+(?:none|\{[^}]*\})\n/gm, '');
+    // `x-muster-ref` and `x-muster-removal` are only for the generator.
+    const served = text.replaceAll(/^ *x-muster-(?:ref|removal):\s+(?:none|\{[^}]*\})\n/gm, '');
     definitions.push(load(served) as CustomResourceDefinition); // our own file
   }
   return definitions;

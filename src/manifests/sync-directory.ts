@@ -13,15 +13,17 @@ import {
   inventoryName,
   mergeInventories,
   parseInventory,
+  removedObjectsPseudoFile,
   withRemovedObjects,
   writeInventory,
 } from './inventory.ts';
 import { listKinds, readDefinitions, type KindDefinition, type KindResolver } from './kinds.ts';
-import { describeRef, formatRef, refOf } from './object-ref.ts';
+import { describeRef, formatRef, refOf, type ObjectRef } from './object-ref.ts';
 import { parseManifest, readObjects, type ManifestText, type ParsedFile } from './parse-manifest.ts';
 import { planDirectory, type DesiredObject } from './plan-directory.ts';
 import type { ManifestFindings } from './problems-condition.ts';
-import { pruneObjects } from './prune-objects.ts';
+import type { JudgePruning } from './prune-judge.ts';
+import { isWaiting, pruneObjects, type LeftOver } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
 import { createSchemaFinder } from './schemas.ts';
 
@@ -34,11 +36,14 @@ export interface ManifestSource {
 
 export interface SyncDeps {
   readonly clusterApi: ClusterApi;
+  readonly judgePruning: JudgePruning;
   readonly logger: Logger;
 }
 
 export interface SyncResult extends ManifestFindings {
   readonly inventory: ConfigMap;
+  /** A removed object waits for another's deletion. */
+  readonly isWaiting: boolean;
 }
 
 /** State that is kept between passes, so that the cost of a pass is proportional to the change. */
@@ -64,7 +69,7 @@ interface Parsed {
 
 /** Applies the directory's files to the cluster. Problems with single objects are returned, not thrown. */
 export async function syncDirectory(
-  { clusterApi, logger }: SyncDeps,
+  { clusterApi, judgePruning, logger }: SyncDeps,
   { files, ...source }: ManifestSource & { readonly files: DirectoryFiles },
   { parsed, applied, fights }: SyncCache,
   signal: AbortSignal,
@@ -88,6 +93,7 @@ export async function syncDirectory(
   const known = new Set([...before.values()].flat().map(formatRef));
   const problems = [...plan.problems];
   fights.retain(new Set(plan.apply.map(({ object }) => formatRef(refOf(object)))));
+  const unapplied: ObjectRef[] = [];
   for (const desired of plan.apply) {
     const problem = await applyOne(
       { clusterApi, logger, kinds, source, known, applied, fights },
@@ -96,26 +102,47 @@ export async function syncDirectory(
     );
     if (problem === undefined) continue;
     problems.push(problem);
+    unapplied.push(refOf(desired.object));
     const ref = formatRef(refOf(desired.object));
     if (isSeed && !known.has(ref)) unsown.add(ref);
   }
   const listed = [...plan.inventory].map(
     ([file, refs]) => [file, refs.filter((ref) => !unsown.has(formatRef(ref)))] as const,
   );
-  const pruning = await pruneObjects({ clusterApi, kinds, source: source.id }, plan.prune, signal);
+  const pruning = await pruneObjects(
+    { clusterApi, judgePruning },
+    { source: source.id, kinds, before, after: plan.inventory, unapplied },
+    signal,
+  );
   for (const ref of pruning.deleted) {
     logger.info(
       { object: describeRef(ref), source: source.id },
       'deleted an object that was removed from the manifests',
     );
   }
-  const after = withRemovedObjects(new Map(listed), pruning.remaining);
+  const after = withRemovedObjects(
+    new Map(listed),
+    pruning.remaining.map(({ ref }) => ref),
+  );
   const inventory = await writeInventory(clusterApi, source, covering, after, signal);
   const contested = describeDirectoryFights(fights, plan.apply, source.directory);
-  return { inventory, problems: [...problems, ...pruning.problems], warnings: plan.warnings, contested };
+  return {
+    inventory,
+    problems: [...problems, ...pruning.problems],
+    warnings: [...plan.warnings, ...pruning.remaining.flatMap(describeLeftOver)],
+    contested,
+    isWaiting: isWaiting(pruning),
+  };
 }
 
-interface ApplyContext extends SyncDeps {
+/** A failed deletion is already a problem, and a wait is short. */
+function describeLeftOver({ ref, retention: { reason, other, describe } }: LeftOver): readonly Diagnostic[] {
+  if (reason === 'NotDeleted' || reason === 'Waiting') return [];
+  const cause = describe(other === undefined ? '' : describeRef(refOf(other)));
+  return [{ file: removedObjectsPseudoFile, problem: `${describeRef(ref)} is left over: ${cause}` }];
+}
+
+interface ApplyContext extends Omit<SyncDeps, 'judgePruning'> {
   readonly kinds: KindResolver;
   readonly source: ManifestSource;
   readonly known: ReadonlySet<string>;

@@ -19,6 +19,7 @@ import { buildRequest } from './build-request.ts';
 import { describeChangedFields } from './describe-change.ts';
 import { forecastAll } from './forecast.ts';
 import { listChanges, type ChangeList, type ListedChange } from './list-changes.ts';
+import { planRepositoryPruning } from './prune/plan-pruning.ts';
 import { readPlanSpec } from './read-spec.ts';
 import { Sandbox } from './sandbox.ts';
 import { Scenario } from './scenario.ts';
@@ -30,11 +31,11 @@ export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, 
   const spec = readPlanSpec((await readObject(exchange, 'Plan')).value);
   await deps.store.readBarrier(signal);
   using sandbox = new Sandbox(deps, exchange);
-  const list = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox, signal });
+  const list = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox });
   if (list.changes.some(({ object }) => object.kind === customResourceDefinitions.kind))
     sandbox.followDefinitions();
   const scenario = new Scenario(sandbox.store, deps.clock.now());
-  for (const change of list.changes) {
+  const plan = async (change: ListedChange): Promise<boolean> => {
     await sandbox.takeTurn();
     const { object, file, line } = change;
     scenario.request(object, { ...(file !== undefined && { file }), ...(line !== undefined && { line }) });
@@ -42,8 +43,14 @@ export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, 
       asRefusal(change, error),
     );
     if (effect !== undefined) scenario.note(object, effect);
-  }
-  const warnings = [...list.warnings.map(formatBriefly), ...sandbox.warnings];
+    return effect?.type !== 'Refused';
+  };
+  for (const change of list.changes) await plan(change);
+  const remove = (object: KubernetesObject): Promise<boolean> => plan({ action: 'Delete', object });
+  const leftOver = list.pruning
+    ? await planRepositoryPruning({ sandbox, scenario, user, remove }, list.pruning)
+    : [];
+  const warnings = [...list.warnings.map(formatBriefly), ...leftOver, ...sandbox.warnings];
   const send = (request: ApiRequest): Promise<void> => sandbox.sendAsController(request);
   if (sandbox.store.entries.size > 0 || list.changes.some(({ object }) => awaitsMove(sandbox, object)))
     await forecastAll(scenario, { send, registry: sandbox.registry, clock: deps.clock, signal });

@@ -13,6 +13,7 @@ import { forecastForwardEffects } from './effects/forwards.ts';
 import { forecastHostAgentActions } from './effects/hosts.ts';
 import { forecastProtectionLoss, mayWeakenHealing } from './effects/protection.ts';
 import type { SendAsController } from './effects/refused-replicas.ts';
+import { forecastLiftedLimits, forecastRemovals } from './effects/removals.ts';
 import { forecastInstanceSetRollouts } from './effects/replicas.ts';
 import { forecastActionRequests } from './effects/requests.ts';
 import { forecastBlockedStarts } from './effects/starts.ts';
@@ -36,6 +37,7 @@ export async function forecastAll(
   forecastActionRequests(scenario);
   assumeReady(scenario);
   const inPlace = await forecastInstanceSetRollouts(scenario, send);
+  forecastRemovals(scenario);
   const written = scenario
     .listTransitions()
     .flatMap(({ before, after }) => (after ?? before)?.metadata ?? []);
@@ -91,6 +93,7 @@ export async function forecastDisruptions(
 /** Records only what puts data at risk. */
 export function forecastRisks(scenario: Scenario, clock: Clock): void {
   forecastProtectionLoss(scenario);
+  forecastLiftedLimits(scenario);
   forecastSubvolumeLoss(scenario);
   forecastNamespaceNameReuse(scenario);
   if (!mayWeakenHealing(scenario)) return;

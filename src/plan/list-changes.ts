@@ -11,15 +11,15 @@ import type { Authorizer } from '../apiserver/authz/authorizer.ts';
 import { matchesLabels, parseLabelSelector } from '../apiserver/selectors/label-selector.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import { gitFieldManager } from '../manifests/git/find-drift.ts';
-import { listObjectsToPrune } from '../manifests/git/list-objects-to-prune.ts';
 import { parseCommit, type ParsedCommit } from '../manifests/git/parse-commit.ts';
-import { planCommit } from '../manifests/git/plan-commit.ts';
+import { planCommit, sourceAnnotationPrefixOf } from '../manifests/git/plan-commit.ts';
 import { inventoryIdOf } from '../manifests/git/stored-commit.ts';
 import { inventoryName, parseInventory } from '../manifests/inventory.ts';
 import { listKindsOfCrd, listKinds, type KindResolver } from '../manifests/kinds.ts';
 import { formatRef, refOf } from '../manifests/object-ref.ts';
 import type { ManifestObject } from '../manifests/parse-manifest.ts';
 import { formatBriefly } from '../manifests/problems-condition.ts';
+import type { PruneRequest } from '../manifests/prune-judge.ts';
 import type { Sandbox } from './sandbox.ts';
 
 export interface ListedChange extends PlanChange, Partial<Pick<ManifestObject, 'line' | 'unknownKeys'>> {
@@ -32,13 +32,14 @@ export interface ChangeList {
   readonly kinds: KindResolver;
   readonly serverSide: PlanSpec['serverSide'];
   readonly warnings: readonly Diagnostic[];
+  /** What a repository prunes depends on the result of the changes, so it is judged after them. */
+  readonly pruning?: PruneRequest;
 }
 
 interface Caller {
   readonly user: User;
   readonly authorizer: Authorizer;
   readonly sandbox: Sandbox;
-  readonly signal: AbortSignal;
 }
 
 const maxProblems = 20;
@@ -62,7 +63,7 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
   refuseProblems(written.flatMap(findUnnamed));
   const changes = written.map((change) => ({ ...change, object: kinds.complete(change.object, namespace) }));
   if (spec.repository !== undefined) {
-    const list = await listAsRepository({ name: spec.repository, namespace }, parsed, kinds, caller);
+    const list = listAsRepository({ name: spec.repository, namespace }, parsed, kinds, caller);
     return { ...list, changes: [...list.changes, ...changes.slice(changes.length - given.length)] };
   }
   const pruned = pruneSelector === undefined ? [] : listBySelector(pruneSelector, changes, namespace, caller);
@@ -70,29 +71,28 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
   return { changes: [...changes, ...pruned.map(asDeletion)], kinds, serverSide, warnings };
 }
 
-async function listAsRepository(
+function listAsRepository(
   name: { readonly name: string; readonly namespace: string },
   parsed: ParsedCommit,
   kinds: KindResolver,
-  { sandbox, signal, user }: Caller,
-): Promise<ChangeList> {
+  { sandbox, user }: Caller,
+): ChangeList {
   sandbox.checkMayRead(user, gitRepositories, name);
   const repository = sandbox.peek(gitRepositories, name);
   if (repository === undefined)
     throw apiError('NotFound', `GitRepository "${name.name}" not found in namespace ${name.namespace}`);
   const plan = planCommit(repository, parsed, kinds);
   refuseProblems(plan.problems);
-  const inventory = parseInventory(sandbox.peek(configMaps, inventoryName(inventoryIdOf(repository))));
-  const pruned = await listObjectsToPrune(
-    { get: (resource, ref) => Promise.resolve(sandbox.peek(resource, ref)) },
-    { repository, kinds, before: inventory, after: plan.inventory },
-    signal,
-  );
+  const before = parseInventory(sandbox.peek(configMaps, inventoryName(inventoryIdOf(repository))));
   return {
-    changes: [
-      ...plan.objects.map((one) => ({ ...one, action: 'Apply' as const })),
-      ...pruned.map(asDeletion),
-    ],
+    changes: plan.objects.map((one) => ({ ...one, action: 'Apply' as const })),
+    pruning: {
+      source: sourceAnnotationPrefixOf(repository),
+      repository,
+      kinds,
+      before,
+      after: plan.inventory,
+    },
     kinds,
     serverSide: { fieldManager: gitFieldManager, force: true },
     warnings: plan.warnings,

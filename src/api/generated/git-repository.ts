@@ -59,7 +59,7 @@ export interface GitRepositorySpec {
    */
   intervalSeconds?: number | undefined;
   /**
-   * Which objects are deleted when they are removed from the directory. KeepData, the default: all except instances, volumes, snapshots, images and the objects that contain them. An object's annotation muster.dev/prune, always or never, takes precedence.
+   * Which objects are deleted when they are removed from the directory. KeepData, the default: those that a revert brings back completely. All: also those with disks or other state. With either, an object stays while another relies on it. An object's annotation muster.dev/prune, always or never, takes precedence.
    */
   prune?: ('KeepData' | 'All' | 'Nothing') | undefined;
   /**
@@ -121,6 +121,10 @@ export interface GitRepositoryStatus {
    * Objects that were removed from the directory, but not deleted. The first 50.
    */
   leftOver?: string[] | undefined;
+  /**
+   * Why each object of leftOver was not deleted. Each sync judges them again.
+   */
+  leftOverReasons?: GitRepositoryStatusLeftOverReason[] | undefined;
   /**
    * Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
    */
@@ -205,4 +209,21 @@ export interface GitRepositoryStatusHeld {
    * The effects of the commit, the most severe first. The first 50.
    */
   plan?: string[] | undefined;
+}
+/**
+ * One object.
+ */
+export interface GitRepositoryStatusLeftOverReason {
+  /**
+   * Its entry in leftOver.
+   */
+  object: string;
+  /**
+   * Exempt: by spec.prune or its annotation. HoldsState: a revert would not bring it back. InUse: an object that stays relies on it. Limit: it limits an object that stays. Waiting: another object is deleted or applied first. NotDeleted: its deletion has failed or is withheld.
+   */
+  reason: string;
+  /**
+   * The details. They name only objects that the ServiceAccount may read.
+   */
+  message: string;
 }

@@ -532,7 +532,7 @@ prune:
   restore: keep
   meaning: >-
     `always` or `never`: whether the object is deleted when it is removed from its Git repository. Any other value means
-    `never`.
+    `never`. With `always`, it still stays while another object relies on it.
 
 rename-to:
   part: annotation

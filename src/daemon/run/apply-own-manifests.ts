@@ -4,11 +4,13 @@ import type { MemberStatus } from '../../api/generated/member.ts';
 import type { Clock } from '../../base/clock.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { oneAtATime } from '../../base/keyed-mutex.ts';
+import type { Store } from '../../consensus/store/store.ts';
 import { manifestFieldManager } from '../../manifests/apply-manifest.ts';
 import { reportFindings, type ManifestFindings } from '../../manifests/problems-condition.ts';
 import { reconcileManifests, type ManifestsDeps } from '../../manifests/reconcile-manifests.ts';
 import type { ManifestSource } from '../../manifests/sync-directory.ts';
 import { editOwnStatus } from '../../membership/edit-own-status.ts';
+import { createPruneJudges } from '../../plan/prune/create-prune-judges.ts';
 import { backoffMs, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { MemberContext } from './member-context.ts';
@@ -18,12 +20,20 @@ const backoff = { initialMs: 2_000, maxMs: 60_000 };
 /** Continuously applies the directories that `--manifests` gave this member. */
 export async function applyOwnManifests(
   context: MemberContext,
-  { clusterApi, events, revision }: Pick<ManifestsDeps, 'clusterApi' | 'events' | 'revision'>,
+  { clusterApi, events, store }: Pick<ManifestsDeps, 'clusterApi' | 'events'> & { readonly store: Store },
   signal: AbortSignal,
 ): Promise<void> {
   const { clock, random, logger, config } = context;
   const sources = context.manifests.map((directory) => describeSource(config.name, directory));
-  const deps = { clusterApi, events, revision, clock, random, logger };
+  const deps = {
+    clusterApi,
+    events,
+    revision: () => store.revision,
+    judgePruning: createPruneJudges(store),
+    clock,
+    random,
+    logger,
+  };
   const publish = createPublisher(clusterApi, config.name, clock);
   await Promise.all(
     sources.map((source) =>

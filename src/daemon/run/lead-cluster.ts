@@ -14,6 +14,7 @@ import type { leaderLoops } from '../../controllers/loops.ts';
 import { reconcileNotifiers } from '../../controllers/notifier/reconcile-notifiers.ts';
 import { reconcileRepositories } from '../../manifests/git/reconcile-repositories.ts';
 import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
+import { createPruneJudges } from '../../plan/prune/create-prune-judges.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
 import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
 import { createCaRotationControl } from '../../membership/authority/authority-control.ts';
@@ -126,6 +127,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       authority: createCaRotationControl(record, { peers, term, clock }),
       logger: context.logger.child({ part: 'controllers' }),
     }).run(until);
+  const syncing = { ...common, events, judgePruning: createPruneJudges(store) };
   const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
   const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
   const dnsHook = openDnsHook(dataDir.root, deps.runHook);
@@ -133,10 +135,10 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
     controllers: (until) => runUnlessRenaming({ ...common, members: informers.members }, control, until),
     defaultManifests: (until) =>
-      reconcileManifests({ ...common, events, revision: () => store.revision }, seeds, until),
+      reconcileManifests({ ...syncing, revision: () => store.revision }, seeds, until),
     clusterLinks: (until) =>
       reconcileLinks({ ...common, members: informers.members, memberName: config.name }, until),
-    gitRepositories: (until) => reconcileRepositories({ ...common, events, connectAs, git: deps.git }, until),
+    gitRepositories: (until) => reconcileRepositories({ ...syncing, connectAs, git: deps.git }, until),
     notifiers: (until) => reconcileNotifiers({ ...common, clusterId: config.clusterId }, until),
     acme: (until) =>
       reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),

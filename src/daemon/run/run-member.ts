@@ -219,9 +219,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     acme: underOwnName((until) => serveAcme(deps, until)),
     'data directory': (until) => migrateOnFeatureLevelRise(context, store, until),
     authority: (until) => followRotation(deps, until),
-    manifests: underOwnName((until) =>
-      applyOwnManifests(context, { clusterApi, events, revision: () => store.revision }, until),
-    ),
+    manifests: underOwnName((until) => applyOwnManifests(context, { clusterApi, events, store }, until)),
     backups: underOwnName((until) => runBackups({ ...lead, member: config.name }, until)),
     'backup baselines': (until) =>
       expireHistories({ clock, clusterApi, logger, findHost: () => hostAgent.serving.find()?.host }, until),

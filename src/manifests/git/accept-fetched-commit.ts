@@ -7,10 +7,10 @@ import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
 import { listKinds, readDefinitions } from '../kinds.ts';
-import type { ApplyDeps } from './apply-objects.ts';
 import { findApprovalHold } from './find-approval-hold.ts';
 import { parseCommit } from './parse-commit.ts';
 import { sourceAnnotationPrefixOf, planCommit } from './plan-commit.ts';
+import type { PlanPruningDeps } from './plan-pruning.ts';
 import type {
   LastFetchResult,
   EnforcedCommit,
@@ -20,8 +20,7 @@ import type {
 import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
 import { dryRunCommit } from './dry-run-commit.ts';
 
-interface TakeDeps extends ApplyDeps {
-  readonly clusterApi: ClusterApi;
+interface TakeDeps extends PlanPruningDeps {
   readonly clock: Clock;
 }
 

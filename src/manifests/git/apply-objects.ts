@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { describePendingDeletion } from '../describe-pending-deletion.ts';
 import { describeRefusal } from '../describe-refusal.ts';
 import { explainUnknownFieldError } from '../explain-keys.ts';
 import { findDrift, gitFieldManager, type Drift } from './find-drift.ts';
@@ -96,7 +97,7 @@ async function applyAndNote(
 ): Promise<void> {
   const { key, object: sent } = planned;
   const { live, result } = await applyPlannedObject(deps, planned, { isDryRun }, signal);
-  if (live?.metadata.deletionTimestamp !== undefined) throw new Error('it is being deleted');
+  if (live?.metadata.deletionTimestamp !== undefined) throw new Error(describePendingDeletion(live));
   const drift = findDrift(live, result);
   if (!isDryRun) {
     deps.findings.set(key, { sent, live: withoutManagedFields(result) });

@@ -2,7 +2,6 @@ import { erasureWithheldReason, shortenCommit, type GitCommit } from '../../api/
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
-import { describeRef } from '../object-ref.ts';
 import { formatBriefly, summarizeFindings } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
 import type { WithheldErasure } from './erasure.ts';
@@ -60,7 +59,10 @@ export function describeStatus(state: RepositoryState, pass: SyncPass): SyncRepo
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },
     objectCount: kept.plan.objects.length,
-    leftOver: firstOf((kept.pruning?.remaining ?? []).map(describeRef)),
+  };
+  const ofPruning = kept?.pruning && {
+    leftOver: firstOf(kept.pruning.reasons.map(({ object }) => object)),
+    leftOverReasons: firstOf(kept.pruning.reasons),
   };
   const ofFetch = fetched && {
     ...(!isAwaiting && { syncRequest: fetched.syncRequest }),
@@ -71,7 +73,7 @@ export function describeStatus(state: RepositoryState, pass: SyncPass): SyncRepo
     ready: isAwaiting ? describeFetching(state.repository.spec) : describeReady(state, pass),
     drifted,
     warnings: kept?.plan.warnings ?? [],
-    fields: { drift: firstOf(drift), ...ofKept, ...ofFetch },
+    fields: { drift: firstOf(drift), ...ofKept, ...ofPruning, ...ofFetch },
   };
 }
 

@@ -26,7 +26,9 @@ export async function dryRunCommit(
     if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
     try {
       const { live, result } = await applyPlannedObject(deps, planned, { isDryRun: true }, signal);
-      if (live === undefined || !hasSameDesiredState(live, result)) expect(planned);
+      // An object that is being deleted is created again, so it must not cause the whole commit to be refused.
+      const isMissing = live === undefined || live.metadata.deletionTimestamp !== undefined;
+      if (isMissing || !hasSameDesiredState(live, result)) expect(planned);
     } catch (error) {
       if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
       else problems.push(toProblem(planned, error, signal));
@@ -52,6 +54,7 @@ function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: 
   if (!isApiError(error)) return [];
   const { kind = '', name = '', causes = [] } = error.status.details ?? {};
   if (causes.some(({ reason }) => reason === limitRequiredCause)) return [`limits ${namespace}`];
+  if (causes.some(({ reason }) => reason === 'NamespaceTerminating')) return [`namespaces /${namespace}`];
   if (error.reason !== 'NotFound') return [];
   return [`${kind} /${name}`, `${kind} ${namespace}/${name}`];
 }

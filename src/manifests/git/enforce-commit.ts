@@ -1,4 +1,3 @@
-import { configMaps } from '../../api/builtin.ts';
 import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -6,22 +5,22 @@ import type { Logger } from '../../base/logger.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
-import { inventoryName, parseInventory, withRemovedObjects, writeInventory } from '../inventory.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { formatBriefly } from '../problems-condition.ts';
-import type { PruneResult } from '../prune-objects.ts';
+import type { JudgePruning } from '../prune-judge.ts';
+import { isWaiting } from '../prune-objects.ts';
 import type { ApplyDeps } from './apply-objects.ts';
 import { listObjectsToEnforce } from './back-off.ts';
 import { ErasureGuard } from './erasure-guard.ts';
 import { describeDrift, type Drift } from './find-drift.ts';
-import { pruneRepository } from './list-objects-to-prune.ts';
 import { sourceAnnotationPrefixOf } from './plan-commit.ts';
+import { pruneCommit } from './prune-commit.ts';
 import type { EnforcedCommit, RepositoryState } from './repository-state.ts';
-import { inventoryIdOf } from './stored-commit.ts';
 import { describeWithheld } from './withhold-erasures.ts';
 
 interface EnforceDeps extends ApplyDeps {
   readonly clusterApi: ClusterApi;
+  readonly judgePruning: JudgePruning;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -72,18 +71,19 @@ async function applyAndPrune(
   };
   const objects = await listObjectsToEnforce(deps, state, kept, signal);
   const problems = [...plan.problems, ...(await guard.apply(objects, { isDryRun, found }, signal))];
-  // Do not prune yet: the old objects may be needed until all of their replacements exist.
-  if (problems.length + guard.withheld.size > 0 && !isApplied) return problems;
+  const isComplete = isApplied || problems.length + guard.withheld.size === 0;
   // A later release may be unable to parse a stored file. Its objects must not be pruned because of that.
   if (plan.problems.length > 0) return problems;
-  if (!isPruningDue(state, kept)) return problems;
+  if (isApplied && !isPruningDue(state, kept)) return problems;
 
-  const pruning = await prune(deps, state, kept, signal);
+  // Also after a problem: an object that cannot be applied must not delay a revocation.
+  const pruning = await pruneCommit(deps, repository, kept, signal);
   kept.pruning = { ...pruning, after: fetched };
-  kept.isApplied = true;
-  for (const warning of isApplied ? [] : plan.warnings.slice(0, maxWarnings))
+  kept.isApplied = isComplete;
+  const isNew = isComplete && !isApplied;
+  for (const warning of isNew ? plan.warnings.slice(0, maxWarnings) : [])
     deps.events.record(repository, 'Warning', 'ManifestWarning', formatBriefly(warning));
-  const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
+  const deeds = describeDeeds({ ...(isNew && done), deleted: pruning.deleted.map(describeRef) });
   if (deeds !== '') {
     deps.events.record(repository, 'Normal', 'Applied', `${describeCommit(commit)}: ${deeds}`);
     deps.logger.info(
@@ -96,7 +96,7 @@ async function applyAndPrune(
 
 function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: EnforcedCommit): boolean {
   if (pruning === undefined || pruning.after !== fetched || pruning.problems.length > 0) return true;
-  return withheld.values().some(({ action }) => action === 'Delete');
+  return isWaiting(pruning) || withheld.values().some(({ action }) => action === 'Delete');
 }
 
 export function describeCommit({ id, author, subject }: GitCommit): string {
@@ -125,36 +125,6 @@ function reportObject(
       `${keeper}, ${describeCommit(stored.content.commit)}: changed ${fields.join(', ')}${taken}`,
     );
   }
-}
-
-async function prune(
-  { clusterApi, accountApi, guard }: GuardedDeps,
-  { repository }: RepositoryState,
-  { plan, kinds }: EnforcedCommit,
-  signal: AbortSignal,
-): Promise<PruneResult> {
-  const id = inventoryIdOf(repository);
-  const source = sourceAnnotationPrefixOf(repository);
-  const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
-  const pruning = await pruneRepository(
-    accountApi,
-    {
-      repository,
-      kinds,
-      before: parseInventory(stored),
-      after: plan.inventory,
-      mayDelete: (live) => guard.mayDelete(live, signal),
-    },
-    signal,
-  );
-  await writeInventory(
-    clusterApi,
-    { id, directory: source },
-    stored,
-    withRemovedObjects(plan.inventory, pruning.remaining),
-    signal,
-  );
-  return pruning;
 }
 
 function describeDeeds(deeds: Readonly<Record<string, readonly string[]>>): string {

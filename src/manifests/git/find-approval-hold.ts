@@ -1,4 +1,3 @@
-import { configMaps } from '../../api/builtin.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import {
   describeCounts,
@@ -7,22 +6,14 @@ import {
   severityOfEffects,
   type EffectType,
   type Plan,
-  type PlanChange,
   type PlanSeverity,
 } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
-import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { inventoryName, parseInventory } from '../inventory.ts';
-import { findCachedApplyResult, type ApplyDeps } from './apply-objects.ts';
-import { listObjectsToPrune } from './list-objects-to-prune.ts';
-import { listLines, longestLine, planChanges } from './plan-changes.ts';
+import { findCachedApplyResult } from './apply-objects.ts';
+import { listLines, longestLine } from './plan-changes.ts';
+import { planWithPruning, type PlanPruningDeps } from './plan-pruning.ts';
 import type { ApprovalHold, EnforcedCommit } from './repository-state.ts';
-import { inventoryIdOf } from './stored-commit.ts';
-
-interface HoldDeps extends ApplyDeps {
-  readonly clusterApi: ClusterApi;
-}
 
 const allowedLevels: Readonly<Record<string, PlanSeverity>> = {
   DataLoss: 'disruption',
@@ -31,7 +22,7 @@ const allowedLevels: Readonly<Record<string, PlanSeverity>> = {
 
 /** Returns why the commit has to wait for approval, if it does. A commit whose plan cannot be computed waits too. */
 export async function findApprovalHold(
-  deps: HoldDeps,
+  deps: PlanPruningDeps,
   repository: GitRepository,
   next: EnforcedCommit,
   signal: AbortSignal,
@@ -57,28 +48,15 @@ export async function findApprovalHold(
   }
 }
 
-async function requestPlan(
-  deps: HoldDeps,
+function requestPlan(
+  deps: PlanPruningDeps,
   repository: GitRepository,
   { plan, kinds }: EnforcedCommit,
   signal: AbortSignal,
 ): Promise<Plan> {
-  const { accountApi, clusterApi } = deps;
-  const before = parseInventory(
-    await clusterApi.get(configMaps, inventoryName(inventoryIdOf(repository)), signal),
-  );
-  const pruned = await listObjectsToPrune(
-    accountApi,
-    { repository, kinds, before, after: plan.inventory },
-    signal,
-  );
   const sent = plan.objects.filter((planned) => {
     const known = findCachedApplyResult(deps, planned);
     return known === undefined || known.drift !== undefined;
   });
-  const changes = [
-    ...sent.map(({ object }): PlanChange => ({ action: 'Apply', object })),
-    ...pruned.map((object): PlanChange => ({ action: 'Delete', object })),
-  ];
-  return planChanges(accountApi, changes, signal);
+  return planWithPruning(deps, repository, { plan, kinds, sent }, signal);
 }

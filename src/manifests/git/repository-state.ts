@@ -29,8 +29,14 @@ export interface EnforcedCommit {
   isApplied: boolean;
   /** The objects that were changed or created until the commit was fully applied, for the commit's Event. */
   readonly done: Record<'changed' | 'created', string[]>;
-  /** The last pruning, and the fetch that it followed. */
-  pruning?: PruneResult & { readonly after: LastFetchResult | undefined };
+  pruning?: CommitPruning;
+}
+
+/** The result of the last pruning. */
+export interface CommitPruning extends PruneResult {
+  readonly reasons: NonNullable<GitRepositoryStatus['leftOverReasons']>;
+  /** The fetch that it followed. */
+  readonly after: LastFetchResult | undefined;
 }
 
 export type ApprovalHold = NonNullable<GitRepositoryStatus['held']>;

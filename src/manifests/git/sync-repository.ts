@@ -14,6 +14,8 @@ import type { ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { reportFindings } from '../problems-condition.ts';
+import type { JudgePruning } from '../prune-judge.ts';
+import { isWaiting } from '../prune-objects.ts';
 import { withFights } from './back-off.ts';
 import {
   describeFetching,
@@ -35,6 +37,7 @@ export interface SyncRepositoryDeps {
   readonly clusterApi: ClusterApi;
   readonly connectAs: (user: string) => ClusterApiConnection;
   readonly watches: ObjectWatches;
+  readonly judgePruning: JudgePruning;
   readonly requestFetch: () => void;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
@@ -103,7 +106,8 @@ async function work(
   const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
   if (state.withheld.values().some(({ seenAfterFetch }) => seenAfterFetch === state.fetchesBegun))
     deps.requestFetch();
-  return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
+  const isTroubled = problems.length > 0 || (kept?.pruning !== undefined && isWaiting(kept.pruning));
+  return { ...describeStatus(state, { fetched, problems }), isTroubled };
 }
 
 function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonly isTroubled: boolean } {

@@ -10,15 +10,17 @@ import {
 } from '../../api/generated/resources.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { KubernetesObject, OwnerReference } from '../../api/meta.ts';
+import { findRemovalRule } from '../../api/removal-rule.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findOwnerState } from '../../apiserver/builtin-controllers/garbage-collector.ts';
 import { storedBytesInclude } from '../../apiserver/builtin-controllers/ownership-index.ts';
-import type { KindRegistry } from '../../apiserver/registry/kind-registry.ts';
+import { storedKinds, type KindRegistry } from '../../apiserver/registry/kind-registry.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { Dependents } from '../prune/dependents.ts';
 import type { Scenario } from '../scenario.ts';
 
 type AnyResource = Resource<KubernetesObject>;
@@ -33,9 +35,10 @@ export function forecastCascadingDeletions(scenario: Scenario, registry: KindReg
   const pending = scenario
     .listTransitions()
     .flatMap(({ before, after }) => (before !== undefined && after === undefined ? before : []));
+  const listIndirect = createIndirectSearch(scenario, registry, pending);
   for (const deleted of pending) {
     recordDataErasure(scenario, deleted);
-    for (const [resource, dependent] of listDependents(scenario, deleted)) {
+    for (const [resource, dependent] of listDependents(scenario, deleted, listIndirect)) {
       if (isDeleting(dependent.metadata)) continue;
       scenario.remove(resource, dependent.metadata);
       scenario.note(dependent, { type: 'Delete', message: 'deleted' }, deleted);
@@ -92,14 +95,49 @@ function describeErasure(deleted: KubernetesObject): string | undefined {
   }
 }
 
-function listDependents(scenario: Scenario, deleted: KubernetesObject): Found {
+/** A user's own kinds may own each other, so the search for their data passes through the objects of every kind. */
+function createIndirectSearch(
+  scenario: Scenario,
+  registry: KindRegistry,
+  requested: readonly KubernetesObject[],
+): (deleted: KubernetesObject) => Found {
+  let dependents: Dependents | undefined;
+  const uids = new Set(requested.map(({ metadata }) => metadata.uid));
+  return (deleted) => {
+    dependents ??= new Dependents(
+      scenario.store,
+      [...storedKinds(registry)].map(({ apiVersion, served }) => ({ ...served, apiVersion })),
+    );
+    return dependents
+      .listAll(deleted, (uid) => uids.has(uid))
+      .flatMap((one) =>
+        dataKinds
+          .filter(({ apiVersion, kind }) => kind === one.kind && apiVersion === one.apiVersion)
+          // As elsewhere, snapshots are part of the effect of their instance or volume.
+          .filter(
+            (resource) =>
+              resource !== snapshots ||
+              one.metadata.ownerReferences?.every(({ kind }) => !(kind in snapshotSources)),
+          )
+          .map((resource) => [resource, one] as const),
+      );
+  };
+}
+
+function listDependents(
+  scenario: Scenario,
+  deleted: KubernetesObject,
+  listIndirect: (deleted: KubernetesObject) => Found,
+): Found {
   const { name, namespace, uid = '' } = deleted.metadata;
   const view = scenario.viewAfter();
   const listAll = (resources: readonly AnyResource[], within?: string): Found =>
     resources.flatMap((resource) => view.list(resource, within).map((one) => [resource, one] as const));
   if (deleted.kind === namespaces.kind) return listAll(dataKinds, name);
-  if (deleted.kind === customResourceDefinitions.kind)
+  if (deleted.kind === customResourceDefinitions.kind && name.endsWith('.muster.dev'))
     return listAll(dataKinds.filter(({ plural }) => name === `${plural}.muster.dev`));
+  if (deleted.kind === customResourceDefinitions.kind || findRemovalRule(deleted) === undefined)
+    return isOrphaning(scenario, deleted) ? [] : listIndirect(deleted);
   // The snapshots of an instance or volume are part of its own effect, and instances are too many to search for each one.
   if (deleted.kind === snapshots.kind || deleted.kind === storageVolumes.kind) return [];
   const resources = deleted.kind === instances.kind ? [storageVolumes] : dataKinds;

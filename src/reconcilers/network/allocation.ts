@@ -63,7 +63,7 @@ function releaseLostSubnets(
 function chooseIpv4(
   draft: Draft<Network>,
   others: readonly SubnetClaim[],
-  deps: AllocationDeps,
+  deps: Pick<AllocationDeps, 'listForeignSubnets'>,
 ): string | undefined {
   const { bridge, ipv4 } = networkSettings(draft);
   if (ipv4.address !== 'auto') return ipv4.address;
@@ -72,6 +72,19 @@ function chooseIpv4(
   const taken = [...others.map(({ subnet }) => subnet), ...deps.listForeignSubnets()];
   // A network that spans members gets a larger subnet, which has to hold the instances of all of them.
   return chooseIpv4Subnet(seedOf(draft), taken, spansMembers(draft) ? 20 : 24);
+}
+
+/** Whether the network has another automatic subnet than a recreated one would get first. */
+export function hasDisplacedSubnet(network: Network): boolean {
+  const fresh = { ...network, status: {} };
+  const { ipv4Address, ipv6Address } = network.status ?? {};
+  const { ipv4, ipv6 } = networkSettings(network);
+  return (
+    (ipv4.address === 'auto' &&
+      ipv4Address !== undefined &&
+      ipv4Address !== chooseIpv4(fresh, [], { listForeignSubnets: () => [] })) ||
+    (ipv6.address === 'auto' && ipv6Address !== undefined && ipv6Address !== chooseIpv6(fresh))
+  );
 }
 
 function chooseIpv6(draft: Draft<Network>): string {

@@ -9,6 +9,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { evaluateManifests } from '../../../src/cli/doctor/evaluate-manifests.ts';
 import { reportFindings } from '../../../src/manifests/problems-condition.ts';
 import { createManifestSync, type ManifestSync } from '../../../src/manifests/reconcile-manifests.ts';
+import { createPruneJudges } from '../../../src/plan/prune/create-prune-judges.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
@@ -57,7 +58,8 @@ describe('manifests: a sync pass processes only what has changed', function () {
       },
     };
     let revision = 0;
-    const deps = { clusterApi, logger: silentLogger, clock, revision: () => (revision += 1) };
+    const judgePruning = createPruneJudges(server.store);
+    const deps = { clusterApi, judgePruning, logger: silentLogger, clock, revision: () => (revision += 1) };
     sync = createManifestSync(deps, { id: 'test', directory, policy: 'enforce' });
     assert.equal((await pass(true)).length, 25);
   });

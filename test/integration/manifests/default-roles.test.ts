@@ -4,6 +4,7 @@ import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { FightLedger } from '../../../src/manifests/fights/fight-ledger.ts';
 import { syncDirectory } from '../../../src/manifests/sync-directory.ts';
+import { createPruneJudges } from '../../../src/plan/prune/create-prune-judges.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
@@ -31,7 +32,14 @@ describe('manifests: the default roles after an upgrade', () => {
     const source = { id: 'default', directory: '/seeds', policy: 'seed', files: [{ file, text }] } as const;
     const memory = { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) };
     assert.deepEqual(
-      (await syncDirectory({ clusterApi, logger }, source, memory, neverAborted)).problems,
+      (
+        await syncDirectory(
+          { clusterApi, judgePruning: createPruneJudges(server.store), logger },
+          source,
+          memory,
+          neverAborted,
+        )
+      ).problems,
       [],
     );
   }

@@ -4,7 +4,6 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { formatDiagnostic } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
-import { isExemptFromPruning } from '../../../src/manifests/git/list-objects-to-prune.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
 import { listKinds } from '../../../src/manifests/kinds.ts';
@@ -18,28 +17,6 @@ const build = (kind: string, metadata: object = {}, rest: object = {}): Kubernet
 });
 
 describe('manifests/git', () => {
-  describe('is-spared', () => {
-    const cases = [
-      ['KeepData', 'ConfigMap', undefined, false],
-      ['KeepData', 'Instance', undefined, true],
-      ['KeepData', 'StorageVolume', undefined, true],
-      ['KeepData', 'Namespace', undefined, true],
-      ['KeepData', 'Instance', 'always', false],
-      ['All', 'Instance', undefined, false],
-      ['All', 'Instance', 'never', true],
-      ['All', 'Instance', 'nevr', true],
-      ['Nothing', 'ConfigMap', undefined, true],
-    ] as const;
-    for (const [prune, kind, desired, want] of cases) {
-      it(`${want ? 'spares' : 'prunes'} a ${kind} marked ${desired ?? 'nothing'} under the prune policy ${prune}`, () => {
-        assert.equal(
-          isExemptFromPruning({ prune }, build(kind, { annotations: { 'muster.dev/prune': desired } })),
-          want,
-        );
-      });
-    }
-  });
-
   describe('find-drift', () => {
     const owning = (manager: string, ...names: string[]) => ({
       manager,

@@ -29,7 +29,7 @@ describe('manifests: an object of a seed (apply-once) manifest', () => {
       },
     } as unknown as ClusterApi;
     await syncDirectory(
-      { clusterApi, logger: silentLogger },
+      { clusterApi, judgePruning: () => assert.fail(), logger: silentLogger },
       source,
       { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) },
       term.signal,
@@ -66,7 +66,7 @@ describe('manifests: a refused Secret', () => {
           : Promise.resolve(object),
     } as unknown as ClusterApi;
     const { problems } = await syncDirectory(
-      { clusterApi, logger: silentLogger },
+      { clusterApi, judgePruning: () => assert.fail(), logger: silentLogger },
       { id: 'own', directory: '/own', policy: 'enforce', files: [{ file: 'a.yaml', text }] },
       { parsed: new WeakMap(), applied: new Map(), fights: new FightLedger(systemClock) },
       new AbortController().signal,
