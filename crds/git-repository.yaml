@@ -321,6 +321,35 @@ spec:
                         description: An object, an effect on it, and the details.
                         type: string
                         x-muster-ref: none
+                overruled:
+                  description: >-
+                    What the commit declares but does not get, because Muster has decided otherwise: a field that keeps Muster's
+                    value, or an object that is not created. The first 50.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One field or object.
+                    type: object
+                    required: [object, cause, message]
+                    properties:
+                      object:
+                        description: Its kind, namespace and name.
+                        type: string
+                        x-muster-ref: none
+                      field:
+                        description: A path such as spec.evacuated; none if the object is not created.
+                        type: string
+                        x-muster-ref: none
+                      cause:
+                        description: >-
+                          For a field, its cause in the annotation muster.dev/overruled, such as Failover. For an object,
+                          NotRecreated or AwaitsReplica.
+                        type: string
+                        x-muster-ref: none
+                      message:
+                        description: What happened, and the edit of the manifest that agrees with it.
+                        type: string
+                        x-muster-ref: none
                 leftOver:
                   description: Objects that were removed from the directory, but not deleted. The first 50.
                   type: array

@@ -651,6 +651,14 @@ spec:
                   type: string
                   x-muster-ref: none
                   pattern: ^[A-Za-z0-9+/]{43}=$
+                manifestSources:
+                  description: Internal. The IDs of the directories that the member applies, from "musterd run --manifests".
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: The ID with which the annotation muster.dev/manifest of its objects begins.
+                    type: string
+                    x-muster-ref: none
                 canUpdate:
                   description: True if Muster was installed from its package and the host runs systemd; otherwise absent.
                   type: boolean

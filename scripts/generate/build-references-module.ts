@@ -11,16 +11,23 @@ type Declared = readonly [path: readonly string[], declaration: unknown];
 
 const builtInKinds = ['ConfigMap', 'Namespace', 'Secret', 'ServiceAccount'];
 
-/** `src/api/generated/references.ts`. Throws if a text field lacks a valid `x-muster-ref`. */
-export function buildReferencesModule(kinds: readonly KindDefinition[]): string {
+/** Returns the references of each kind. */
+export function listReferenceFields(
+  kinds: readonly KindDefinition[],
+): Record<string, readonly ReferenceField[]> {
   const declared = readDeclarations(kinds);
   const ofSpec = listFields(declared.get('Instance') ?? [], []).filter(({ path }) => path[0] === 'spec');
-  const entries = [...declared].flatMap(([kind, all]) => [
+  return Object.fromEntries([...declared].map(([kind, all]) => [kind, listFields(all, ofSpec)]));
+}
+
+/** `src/api/generated/references.ts`. Throws if a text field lacks a valid `x-muster-ref`. */
+export function buildReferencesModule(kinds: readonly KindDefinition[]): string {
+  const entries = Object.entries(listReferenceFields(kinds)).flatMap(([kind, fields]) => [
     `  ${kind}: [`,
-    ...listFields(all, ofSpec).map((field) => `    ${JSON.stringify(field)},`),
+    ...fields.map((field) => `    ${JSON.stringify(field)},`),
     '  ],',
   ]);
-  const embedded = [...declared].flatMap(([kind, all]) =>
+  const embedded = [...readDeclarations(kinds)].flatMap(([kind, all]) =>
     all.filter(([, { embeds }]) => embeds === 'Object').map(([path]) => [kind, path]),
   );
   return [

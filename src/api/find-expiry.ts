@@ -1,4 +1,4 @@
-import { valueAt } from '../base/json-object.ts';
+import { isDeclared } from './declared/declaring-managers.ts';
 import type { BackupRestore } from './generated/backup-restore.ts';
 import type { Operation } from './generated/operation.ts';
 
@@ -9,9 +9,7 @@ const defaultTtlSeconds = 3_600;
  * its GitOps tool would otherwise create and run it again.
  */
 export function findExpiryMs({ metadata, spec }: BackupRestore | Operation, finishedAt = ''): number {
-  const isApplied =
-    metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'] !== undefined ||
-    metadata.managedFields?.some((entry) => valueAt(entry, ['operation']) === 'Apply') === true;
-  const ttlSeconds = spec.ttlSecondsAfterFinished ?? (isApplied ? Infinity : defaultTtlSeconds);
+  const ttlSeconds =
+    spec.ttlSecondsAfterFinished ?? (isDeclared({ metadata }) ? Infinity : defaultTtlSeconds);
   return Date.parse(finishedAt) + ttlSeconds * 1_000;
 }

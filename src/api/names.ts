@@ -76,6 +76,9 @@ export const agentComponent = 'muster-agent';
 /** The component that reports Events for manifests, and also for GitRepositories and backups. */
 export const manifestsComponent = 'muster-manifests';
 
+/** The field manager of the writes with which a rename updates references. */
+export const renameManager = 'muster-rename';
+
 export function isOwnComponent(name: unknown): boolean {
   return name === controllerComponent || name === agentComponent || name === manifestsComponent;
 }

@@ -59,3 +59,6 @@ export function buildBackupOperation(
     spec: { ...request, action, diskID },
   };
 }
+
+/** An extra attribute of the requester while the controller acts with their permissions. No login or impersonation can have it. */
+export const operationUserExtraKey = 'authentication.muster.dev/operation';

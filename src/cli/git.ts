@@ -95,6 +95,7 @@ export async function showRepository(connection: ClusterConnection, name: string
     Problems: status.problems,
     Contested: findCondition(status, contestedCondition)?.message.split('\n'),
     Drifted: drift,
+    Overruled: status.overruled?.map((one) => `${one.object}: ${one.message}`),
     Withheld: withheld,
     'Removed from the repository, but not deleted': status.leftOver?.map((object) => {
       const found = status.leftOverReasons?.find((one) => one.object === object);

@@ -35,7 +35,8 @@ export function createBackupRestoreController(
   const expiry: Step<BackupRestore, unknown> = {
     async run(draft, _deps, signal) {
       const { name, uid = '' } = draft.metadata;
-      if (isExpired(draft)) await clusterApi.delete(backupRestores, { name }, { uid }, signal);
+      if (isExpired(draft))
+        await clusterApi.delete(backupRestores, { name }, { uid, tombstone: { cause: 'Finished' } }, signal);
       return settled;
     },
   };

@@ -17,6 +17,8 @@ import type { ClusterView } from './views/cluster-view.ts';
  */
 const erasureMs = 60_000;
 
+const tombstone = { cause: 'MemberRemoved' } as const;
+
 /** Creates the functions with which the removal of a member changes other objects. */
 export function createRemovalActions(
   { informers }: ClusterView,
@@ -30,7 +32,7 @@ export function createRemovalActions(
       findDiskShortageAfterRemoval(member, informers.cephClusters.get(cephName), informers.cephDisks.list()),
     async deleteCephDisks(member, signal) {
       for (const { metadata } of cephDisksOn(member))
-        if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, {}, signal);
+        if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, { tombstone }, signal);
     },
     async emptyTrash(member, signal) {
       // A stray stays on its host.
@@ -59,6 +61,6 @@ export function createRemovalActions(
     deleteInstance: (key, signal) => clusterApi.delete(instances, parseKey(key), {}, signal),
     // The deletion is conditional on the resourceVersion, because the removal may just have been cancelled.
     deleteMember: ({ metadata: { name, resourceVersion = '' } }, signal) =>
-      clusterApi.delete(members, { name }, { resourceVersion }, signal),
+      clusterApi.delete(members, { name }, { resourceVersion, tombstone }, signal),
   } satisfies Partial<DecommissionDeps>;
 }

@@ -97,6 +97,11 @@ async function expire(
   }
   const leftMs = findExpiryMs(stored, stored.status?.finishedAt) - nowLowerBound(clock);
   if (leftMs > 0) return { recheckMs: Math.min(leftMs, longestTimerMs) };
-  await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
+  await clusterApi.delete(
+    resource,
+    metadata,
+    { uid: metadata.uid ?? '', tombstone: { cause: 'Finished' } },
+    signal,
+  );
   return undefined;
 }

@@ -118,5 +118,11 @@ async function finish(
         events.record(object, 'Warning', 'NotRenamed', `it still names ${metadata.name}: ${message}`),
     },
   );
-  await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);
+  const tombstone = { cause: 'Renamed', successor: `to ${successor.name}` } as const;
+  await clusterApi.delete(
+    resource,
+    { namespace, name: metadata.name },
+    { uid, requestedBy, tombstone },
+    signal,
+  );
 }

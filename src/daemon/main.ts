@@ -4,6 +4,7 @@ import { describeError } from '../base/describe-error.ts';
 import { OperatorError } from '../base/operator-error.ts';
 import { MemberRemovedError } from '../membership/validity/member-removed-error.ts';
 import { buildProgram } from './build-program.ts';
+import { saveUnlistedWrites } from './save-unlisted-writes.ts';
 
 function report(error: unknown): number {
   // commander has written its own message.
@@ -13,6 +14,7 @@ function report(error: unknown): number {
   return error instanceof MemberRemovedError ? MemberRemovedError.exitCode : 1;
 }
 
+saveUnlistedWrites();
 try {
   await buildProgram().parseAsync();
 } catch (error) {

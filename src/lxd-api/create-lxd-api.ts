@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { commandHeaders } from '../api/declared/refusals.ts';
 import { toObjectName } from '../api/formats/lxd-name.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeStack } from '../base/describe-error.ts';
@@ -83,7 +84,7 @@ async function answer(
   const clusterApi = createClusterApi({
     ...endpoint,
     fieldValidation: 'Strict',
-    extraHeaders: { 'user-agent': 'lxd-api' },
+    extraHeaders: { 'user-agent': 'lxd-api', ...commandHeaders },
   });
   const started: Promise<void>[] = [];
   const cleanUps: Parameters<Call['onFailure']>[0][] = [];

@@ -1,4 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
+import { directoryManager } from '../api/declared/declaring-managers.ts';
+import { describeOverruled, readOverruled } from '../api/declared/overruled.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation, seedManifestDigestAnnotation } from '../api/names.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
@@ -8,7 +10,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { describePendingDeletion } from './describe-pending-deletion.ts';
 import { findDrift, type Drift } from './git/find-drift.ts';
 
-export const manifestFieldManager = 'muster-manifests';
+export const manifestFieldManager = directoryManager;
 
 /** Which side wins when a user has changed a field that the file also sets. */
 export type ManifestPolicy =
@@ -34,6 +36,8 @@ export interface ApplyResult {
   readonly resourceVersion: string | undefined;
   /** What the apply has changed. */
   readonly drift?: Drift | undefined;
+  /** Describes each field of the file that keeps Muster's value. */
+  readonly overruled: readonly string[];
 }
 
 /** Applies one object from its file. Idempotent. */
@@ -58,7 +62,13 @@ export async function applyManifest(
 }
 
 function resultOf(outcome: ApplyResult['outcome'], live: KubernetesObject | undefined): ApplyResult {
-  return { outcome, resourceVersion: live?.metadata.resourceVersion };
+  const overruled =
+    live === undefined
+      ? []
+      : readOverruled(live.metadata)
+          .filter(({ manager }) => manager === manifestFieldManager)
+          .map((record) => describeOverruled(live, record));
+  return { outcome, resourceVersion: live?.metadata.resourceVersion, overruled };
 }
 
 async function apply(

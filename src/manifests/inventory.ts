@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
-import { managedByLabel, managedByMuster, systemNamespace } from '../api/names.ts';
-import { parseJson } from '../base/json-object.ts';
+import { inventoryKey, inventoryName } from '../api/declared/inventory.ts';
+import { managedByLabel, managedByMuster } from '../api/names.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { manifestFieldManager } from './apply-manifest.ts';
 import { formatRef, type ObjectRef } from './object-ref.ts';
@@ -9,13 +9,8 @@ import { formatRef, type ObjectRef } from './object-ref.ts';
 /** Records which objects came from which file, to distinguish a removed object from one that was never ours. */
 export type Inventory = ReadonlyMap<string, readonly ObjectRef[]>;
 
-const inventoryKey = 'inventory.json';
 /** A pseudo file name for objects that are in no file any more, but still exist. */
 export const removedObjectsPseudoFile = '(vanished)';
-
-export function inventoryName(source: string): { readonly name: string; readonly namespace: string } {
-  return { namespace: systemNamespace, name: `manifests-${source}` };
-}
 
 function buildInventory(source: string, directory: string, inventory: Inventory): ConfigMap {
   return {
@@ -28,13 +23,6 @@ function buildInventory(source: string, directory: string, inventory: Inventory)
     },
     data: { [inventoryKey]: JSON.stringify(Object.fromEntries(inventory)) },
   };
-}
-
-/** An unparsable text counts as an empty inventory, so that nothing is pruned. */
-export function parseInventory(stored: ConfigMap | undefined): Inventory {
-  // A user may have edited it, and a guess could delete objects that are not ours.
-  const files = parseJson(stored?.data?.[inventoryKey] ?? '') ?? {};
-  return new Map(Object.entries(files as Record<string, ObjectRef[]>));
 }
 
 export function mergeInventories(before: Inventory, after: Inventory): Inventory {

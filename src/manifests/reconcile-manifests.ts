@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { watch } from 'chokidar';
 import { contestedCondition } from '../api/cluster/git.ts';
+import { inventoryName } from '../api/declared/inventory.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { formatDiagnostic, type Diagnostic } from '../documents/document-error.ts';
@@ -9,7 +10,6 @@ import type { EventRecorder } from '../runtime/record-event.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import { invalidateChangedObjects } from './applied-objects.ts';
 import { FightLedger } from './fights/fight-ledger.ts';
-import { inventoryName } from './inventory.ts';
 import type { ManifestFindings } from './problems-condition.ts';
 import { createDirectoryReader, type DirectoryFiles } from './read-directory.ts';
 import {

@@ -1,4 +1,6 @@
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
+import { inventoryName, parseInventory } from '../api/declared/inventory.ts';
+import { findSkipCause } from '../api/declared/refusals.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import { createExpansionBudget } from '../documents/limits.ts';
@@ -10,9 +12,7 @@ import { explainUnknownFieldError } from './explain-keys.ts';
 import { describeDirectoryFights, noteRevert, spareContestedManifest } from './fights/directory-fights.ts';
 import type { FightLedger } from './fights/fight-ledger.ts';
 import {
-  inventoryName,
   mergeInventories,
-  parseInventory,
   removedObjectsPseudoFile,
   withRemovedObjects,
   writeInventory,
@@ -92,11 +92,12 @@ export async function syncDirectory(
   const unsown = new Set<string>();
   const known = new Set([...before.values()].flat().map(formatRef));
   const problems = [...plan.problems];
+  const warnings = [...plan.warnings];
   fights.retain(new Set(plan.apply.map(({ object }) => formatRef(refOf(object)))));
   const unapplied: ObjectRef[] = [];
   for (const desired of plan.apply) {
     const problem = await applyOne(
-      { clusterApi, logger, kinds, source, known, applied, fights },
+      { clusterApi, logger, kinds, source, known, applied, fights, warnings },
       desired,
       signal,
     );
@@ -129,7 +130,7 @@ export async function syncDirectory(
   return {
     inventory,
     problems: [...problems, ...pruning.problems],
-    warnings: [...plan.warnings, ...pruning.remaining.flatMap(describeLeftOver)],
+    warnings: [...warnings, ...pruning.remaining.flatMap(describeLeftOver)],
     contested,
     isWaiting: isWaiting(pruning),
   };
@@ -146,12 +147,14 @@ interface ApplyContext extends Omit<SyncDeps, 'judgePruning'> {
   readonly kinds: KindResolver;
   readonly source: ManifestSource;
   readonly known: ReadonlySet<string>;
+  /** Collects what a file declares and does not get. */
+  readonly warnings: Diagnostic[];
   readonly fights: FightLedger;
   readonly applied: AppliedObjects;
 }
 
 async function applyOne(
-  { clusterApi, logger, kinds, source, known, applied, fights }: ApplyContext,
+  { clusterApi, logger, kinds, source, known, applied, fights, warnings }: ApplyContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<Diagnostic | undefined> {
@@ -172,18 +175,26 @@ async function applyOne(
   try {
     const sent = await spareContestedManifest({ clusterApi, fights, key }, target, signal);
     if (sent === undefined) return undefined;
-    const { outcome, resourceVersion, drift } = await applyManifest(
+    const { outcome, resourceVersion, drift, overruled } = await applyManifest(
       clusterApi,
       { ...target, object: sent },
       signal,
     );
-    if (sent === object) applied.set(key, { resource, file, object, resourceVersion });
+    for (const text of overruled) warnings.push({ file, line, problem: `${describeRef(ref)}: ${text}` });
+    // An overruled object is not cached, so that each pass reports it.
+    if (sent === object && overruled.length === 0)
+      applied.set(key, { resource, file, object, resourceVersion });
     if (policy === 'enforce') noteRevert(fights, key, drift, object);
     if (outcome === 'changed' || outcome === 'created')
       logger.info({ object: describeRef(ref), file, result: outcome }, 'applied a manifest');
     return undefined;
   } catch (error) {
     signal.throwIfAborted();
+    const skipped = findSkipCause(error);
+    if (skipped !== undefined) {
+      warnings.push({ file, line, problem: `${describeRef(ref)} is skipped: ${skipped.message}` });
+      return undefined;
+    }
     return (
       explainUnknownFieldError(desired, error) ?? { file, line, problem: describeRefusal(object, error) }
     );

@@ -6,7 +6,7 @@ import { instances, instanceSets, profiles } from '../api/generated/resources.ts
 import type { Profile } from '../api/generated/profile.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { propagateRename } from '../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../runtime/propagate-rename.ts';
 
 interface Connection {
   readonly clusterApi: ClusterApi;
@@ -30,6 +30,11 @@ export async function renameProfile(
     Object.entries(all).filter(([key]) => markRules.get(key)?.restore === 'keep'),
   );
   await refuseFixedName(connection, former);
+  await checkRenameNotDeclared(
+    clusterApi,
+    { resource: profiles, object: { apiVersion, kind, metadata }, to: name },
+    signal,
+  );
   const existing = await clusterApi.get(profiles, { namespace, name }, signal);
   if (existing === undefined)
     await clusterApi.create(

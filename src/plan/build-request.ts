@@ -1,7 +1,7 @@
+import { lastAppliedAnnotation } from '../api/declared/declaring-managers.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { PlanChange, PlanSpec } from '../api/plan.ts';
 import { resourcePath, type Resource } from '../api/resource.ts';
-import { lastAppliedAnnotation } from '../apiserver/managed-fields/last-applied.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
 import { applyPatchType } from '../apiserver/verbs/write/apply-object.ts';
 import { asObject, isJsonObject, ownProperty, parseJson, type JsonObject } from '../base/json-object.ts';

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { customResourceDefinitions } from '../api/builtin.ts';
+import { lastAppliedAnnotation, gitManager } from '../api/declared/declaring-managers.ts';
+import { findSkipCause } from '../api/declared/refusals.ts';
 import { instances } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation } from '../api/names.ts';
@@ -8,9 +10,9 @@ import type { Effect, Plan } from '../api/plan.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import { readObject } from '../apiserver/decode/decode-body.ts';
 import type { Exchange } from '../apiserver/http/exchange.ts';
-import { lastAppliedAnnotation } from '../apiserver/managed-fields/last-applied.ts';
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
+import { describeRef, refOf } from '../manifests/object-ref.ts';
 import { formatBriefly } from '../manifests/problems-condition.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { desiredStateOf } from '../runtime/commit.ts';
@@ -39,9 +41,12 @@ export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, 
     await sandbox.takeTurn();
     const { object, file, line } = change;
     scenario.request(object, { ...(file !== undefined && { file }), ...(line !== undefined && { line }) });
-    const effect = await tryChange(sandbox, user, change, list).catch((error: unknown) =>
-      asRefusal(change, error),
-    );
+    const effect = await tryChange(sandbox, user, change, list).catch((error: unknown) => {
+      const skipped = list.serverSide?.fieldManager === gitManager ? findSkipCause(error) : undefined;
+      if (skipped === undefined) return asRefusal(change, error);
+      sandbox.warnings.add(`${describeRef(refOf(object))} is skipped: ${skipped.message}`);
+      return undefined;
+    });
     if (effect !== undefined) scenario.note(object, effect);
     return effect?.type !== 'Refused';
   };

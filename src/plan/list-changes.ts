@@ -1,5 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import { configMaps, customResourceDefinitions } from '../api/builtin.ts';
+import { inventoryName, parseInventory, inventoryIdOf } from '../api/declared/inventory.ts';
 import { gitRepositories } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
@@ -13,8 +14,6 @@ import type { Diagnostic } from '../documents/document-error.ts';
 import { gitFieldManager } from '../manifests/git/find-drift.ts';
 import { parseCommit, type ParsedCommit } from '../manifests/git/parse-commit.ts';
 import { planCommit, sourceAnnotationPrefixOf } from '../manifests/git/plan-commit.ts';
-import { inventoryIdOf } from '../manifests/git/stored-commit.ts';
-import { inventoryName, parseInventory } from '../manifests/inventory.ts';
 import { listKindsOfCrd, listKinds, type KindResolver } from '../manifests/kinds.ts';
 import { formatRef, refOf } from '../manifests/object-ref.ts';
 import type { ManifestObject } from '../manifests/parse-manifest.ts';

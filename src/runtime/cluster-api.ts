@@ -1,3 +1,4 @@
+import type { TombstoneCause } from '../api/generated/own-writes.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 
@@ -97,6 +98,10 @@ export interface DeleteOptions {
   readonly requestedBy?: string | undefined;
   /** If set, the disk of an instance or volume is erased at once instead of going to the trash. */
   readonly purge?: boolean | undefined;
+  /** Everything is checked, and nothing deleted. */
+  readonly isDryRun?: boolean;
+  /** Keeps the object's manifest from creating it again. `successor` is a phrase such as `to web2`. Only for Muster itself. */
+  readonly tombstone?: { readonly cause: TombstoneCause; readonly successor?: string } | undefined;
 }
 
 export interface ObjectList<T> {

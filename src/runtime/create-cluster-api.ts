@@ -1,4 +1,5 @@
 import { ignoreReasons } from '../api/api-error.ts';
+import { tombstoneHeader } from '../api/declared/refusals.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { resourcePath } from '../api/resource.ts';
@@ -105,9 +106,19 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return send({ method: 'PATCH', path, query, body: object, contentType }, signal);
     },
 
-    async delete(resource, name, { uid, resourceVersion, requestedBy, purge }, signal) {
-      const headers = requestedBy === undefined ? {} : { [requesterHeader]: encodeURIComponent(requestedBy) };
-      const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } };
+    async delete(resource, name, { uid, resourceVersion, requestedBy, purge, isDryRun, tombstone }, signal) {
+      const headers = {
+        ...(requestedBy !== undefined && { [requesterHeader]: encodeURIComponent(requestedBy) }),
+        ...(tombstone && {
+          [tombstoneHeader]: `${tombstone.cause} ${encodeURIComponent(tombstone.successor ?? '')}`,
+        }),
+      };
+      const body = {
+        apiVersion: 'v1',
+        kind: 'DeleteOptions',
+        preconditions: { uid, resourceVersion },
+        ...(isDryRun === true && { dryRun: ['All'] }),
+      };
       const query = purge === true ? { purge: 'true' } : {};
       await send(
         { method: 'DELETE', path: resourcePath(resource, name), query, headers, body },

@@ -2,14 +2,17 @@ import { apiError, ignoreReasons, isApiError } from '../api/api-error.ts';
 import { hasFeature } from '../api/cluster/features.ts';
 import { clusters, instanceSets } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { renameManager } from '../api/names.ts';
 import {
   listKindsAffectedByRename,
   type Rename,
   renameReferencesIn,
 } from '../api/references/rename-references-in.ts';
 import type { Resource } from '../api/resource.ts';
+import { isJsonObject } from '../base/json-object.ts';
+import { checkNotDeclared, type PlannedWrite } from './check-not-declared.ts';
 import type { ClusterApi } from './cluster-api.ts';
-import { commit } from './commit.ts';
+import { commit, mergeDiff } from './commit.ts';
 
 type Writer = Pick<ClusterApi, 'list' | 'mergePatch'>;
 
@@ -20,7 +23,7 @@ export interface RenameOptions {
   readonly isOver?: () => boolean;
 }
 
-export const fieldManager = 'muster-rename';
+export const fieldManager = renameManager;
 // This many concurrent writes keep the store busy without starving other writers.
 const maxAtOnce = 16;
 const maxPasses = 10;
@@ -44,14 +47,9 @@ export async function propagateRenameOnce(
   signal: AbortSignal,
   options: RenameOptions,
 ): Promise<number> {
-  const { kind, namespace } = rename.from;
-  const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> => {
-    const scope = resource.namespaced && namespace !== undefined ? { namespace } : {};
-    return (
-      (await clusterApi.list(resource, scope, signal).catch(ignoreReasons('Forbidden', 'NotFound')))?.items ??
-      []
-    );
-  };
+  const { kind } = rename.from;
+  const list = <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
+    listReadable(clusterApi, resource, rename, signal);
   let changes = 0;
   for (const resource of listKindsAffectedByRename(kind)) {
     const named = (await list(resource)).filter((item) => renameReferencesIn(item, rename) !== item);
@@ -71,6 +69,37 @@ export async function propagateRenameOnce(
     }
   }
   return changes;
+}
+
+/** Throws if one of Muster's syncs would undo a part of a command's rename: the deletion of `former`, or a new reference. */
+export async function checkRenameNotDeclared(
+  clusterApi: Pick<ClusterApi, 'delete'> & Writer,
+  { to, ...former }: Omit<PlannedWrite, 'patch'> & { readonly to: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, namespace } = former.object.metadata;
+  const rename = {
+    from: { kind: former.resource.kind, name, ...(namespace !== undefined && { namespace }) },
+    to,
+  };
+  const writes: PlannedWrite[] = [former];
+  for (const resource of listKindsAffectedByRename(rename.from.kind))
+    for (const object of await listReadable(clusterApi, resource, rename, signal)) {
+      const patch = mergeDiff(object, renameReferencesIn(object, rename, 'spec'));
+      if (isJsonObject(patch)) writes.push({ resource, object, patch });
+    }
+  await checkNotDeclared(clusterApi, writes, signal);
+}
+
+async function listReadable<T extends KubernetesObject>(
+  clusterApi: Writer,
+  resource: Resource<T>,
+  { from: { namespace } }: Rename,
+  signal: AbortSignal,
+): Promise<readonly T[]> {
+  const scope = resource.namespaced && namespace !== undefined ? { namespace } : {};
+  const list = await clusterApi.list(resource, scope, signal).catch(ignoreReasons('Forbidden', 'NotFound'));
+  return list?.items ?? [];
 }
 
 interface Follower {

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { ApiError, apiError, reasonsByCode, type Status } from '../../src/api/api-error.ts';
+import { commandHeaders } from '../../src/api/declared/refusals.ts';
 import { parseWarnings, isRedundantWarning } from '../../src/api/warnings.ts';
 import { isJsonObject, parseJson } from '../../src/base/json-object.ts';
 import { formatQuery, type Query } from '../model/links.ts';
@@ -43,7 +44,7 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
   } = options;
   const response = await fetch(withQuery(path, query), {
     method,
-    headers: { accept, ...(body === undefined ? {} : { 'content-type': contentType }) },
+    headers: { accept, ...commandHeaders, ...(body === undefined ? {} : { 'content-type': contentType }) },
     body: body === undefined ? null : JSON.stringify(body),
     signal: options.signal ?? AbortSignal.timeout(deadlineMs),
     // Without this, Chromium queues a request behind an earlier one for the same URL.

@@ -193,7 +193,8 @@ function Changes({ resource, object, changes }: EditProps & { readonly changes: 
       <ChangeTable changes={changes} owners={listOwners(withOwners(reference))} />
       {repository !== undefined && (
         <Notice tone="warn">
-          This object is managed by Git repository {repository}. The next sync reverts changes made here.
+          This object is managed by Git repository {repository}. A change to a field that it declares is
+          refused, unless the repository is suspended or only reports drift.
         </Notice>
       )}
     </Card>

@@ -189,11 +189,12 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
       ))}
       {repository !== undefined && (
         <Notice tone="warn">
-          The next sync recreates it unless you also remove it from Git repository {repository}.
+          Remove it from Git repository {repository} first. Otherwise the deletion is refused, or a later sync
+          recreates it.
         </Notice>
       )}
       {repository === undefined && manifest !== undefined && (
-        <Notice tone="warn">It is recreated as long as it is in the manifest {manifest}.</Notice>
+        <Notice tone="warn">The deletion is refused as long as it is in the manifest {manifest}.</Notice>
       )}
     </>
   );

@@ -118,6 +118,10 @@ export interface GitRepositoryStatus {
   contested?: GitRepositoryStatusContested[] | undefined;
   held?: GitRepositoryStatusHeld | undefined;
   /**
+   * What the commit declares but does not get, because Muster has decided otherwise: a field that keeps Muster's value, or an object that is not created. The first 50.
+   */
+  overruled?: GitRepositoryStatusOverruled[] | undefined;
+  /**
    * Objects that were removed from the directory, but not deleted. The first 50.
    */
   leftOver?: string[] | undefined;
@@ -209,6 +213,27 @@ export interface GitRepositoryStatusHeld {
    * The effects of the commit, the most severe first. The first 50.
    */
   plan?: string[] | undefined;
+}
+/**
+ * One field or object.
+ */
+export interface GitRepositoryStatusOverruled {
+  /**
+   * Its kind, namespace and name.
+   */
+  object: string;
+  /**
+   * A path such as spec.evacuated; none if the object is not created.
+   */
+  field?: string | undefined;
+  /**
+   * For a field, its cause in the annotation muster.dev/overruled, such as Failover. For an object, NotRecreated or AwaitsReplica.
+   */
+  cause: string;
+  /**
+   * What happened, and the edit of the manifest that agrees with it.
+   */
+  message: string;
 }
 /**
  * One object.

@@ -223,6 +223,10 @@ export interface MemberStatus {
    */
   wireGuardKey?: string | undefined;
   /**
+   * Internal. The IDs of the directories that the member applies, from "musterd run --manifests".
+   */
+  manifestSources?: string[] | undefined;
+  /**
    * True if Muster was installed from its package and the host runs systemd; otherwise absent.
    */
   canUpdate?: boolean | undefined;

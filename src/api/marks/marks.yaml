@@ -503,6 +503,17 @@ old-name:
   meaning: >-
     The object's name in LXD or Incus.
 
+overruled:
+  part: annotation
+  setBy: internal
+  on: any kind
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    The fields in which Muster has [overruled a manifest](../explanation/declarations.md), as JSON. Only the API server
+    writes it. Remove it to let the next apply set the manifest's values.
+
 overwritten:
   part: label
   setBy: internal

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
@@ -18,6 +19,7 @@ import type { JsonObject } from '../../base/json-object.ts';
 export interface WriteDeps {
   readonly store: WritableStore;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly registry: KindRegistry;
   readonly authorizer: Authorizer;
   readonly policies: PolicyCache;
@@ -52,6 +54,8 @@ export interface AdmissionRequest {
   readonly place: NamespacedName;
   readonly subresource?: string | undefined;
   readonly user: User;
+  /** Set if the write applies a manifest: the field manager of the tool. */
+  readonly declaredBy?: string | undefined;
   /** The object to store. Absent on delete. */
   readonly object?: JsonObject;
   /** The stored object. Absent on create. */

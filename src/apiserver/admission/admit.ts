@@ -44,7 +44,7 @@ import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitReferences } from './references.ts';
 import { admitRename } from './rename.ts';
-import { admitFailoverTarget, admitReplica, admitReplicaMode } from './replica.ts';
+import { admitFailoverTarget, admitReplica, admitReplicaMode, admitReplicatedSnapshot } from './replica.ts';
 import { admitStatusAndFinalizers } from './reports.ts';
 import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
@@ -93,6 +93,7 @@ const rules: readonly AdmissionRule[] = [
   admitReplicaMode,
   admitFailoverTarget,
   admitReplica,
+  admitReplicatedSnapshot,
   admitLinkUse,
   admitLinkSnapshot,
   admitLiveTransfer,

@@ -1,3 +1,5 @@
+import { directoryManager, gitManager } from '../../api/declared/declaring-managers.ts';
+import { awaitsReplicaCause } from '../../api/declared/refusals.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import { findFailoverTarget } from '../../api/link/failover.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -14,13 +16,15 @@ import {
 } from '../../api/link/replica.ts';
 import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { requirePermission } from '../authz/authorizer.ts';
+import { isInStandby } from '../declared/record.ts';
+import { snapshotPrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
-import { decodeEntryCached } from './store-view.ts';
+import { decodeEntryCached, viewStore } from './store-view.ts';
 
 /**
  * Stamps each demotion. The stamp distinguishes a replica from an object that has run since, without comparing two
@@ -71,6 +75,24 @@ function requireMode({ kind, place }: AdmissionRequest, object: JsonObject): Rep
   return mode;
 }
 
+const awaitsReplica = {
+  reason: awaitsReplicaCause,
+  message: 'its namespace is a standby, so it is created by replication, or after a promotion',
+};
+
+/** The Snapshot of a directory that two sites share is taken on the primary, and replicated with its disk. */
+export const admitReplicatedSnapshot: AdmissionRule = (
+  { operation, kind, place, object, declaredBy },
+  { store },
+) => {
+  const isSynced = declaredBy === gitManager || declaredBy === directoryManager;
+  if (operation !== 'create' || !isSynced || kind.prefix !== snapshotPrefix || object === undefined)
+    return undefined;
+  if (isInStandby(viewStore(store), object))
+    throw forbiddenWrite(kind, place.name, awaitsReplica.message, awaitsReplica);
+  return undefined;
+};
+
 /**
  * A standby namespace accepts new instances and volumes only from its link. Replicas are written only to a standby
  * namespace.
@@ -85,7 +107,9 @@ export const admitReplica: AdmissionRule = (request, { store }) => {
   const isReplication = isReplicating(request, object);
   const namespace = decodeEntryCached(entry) as KubernetesObject; // validated when written
   const problem = isReplication ? evaluateReplication(request, namespace) : evaluateOther(request, namespace);
-  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+  const cause =
+    problem !== undefined && !isReplication && request.stored === undefined ? awaitsReplica : undefined;
+  if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem, cause);
   // The precondition orders this write strictly before or after a concurrent promotion.
   return isReplication ? { conditions: [{ key: entry.key, revision: entry.revision }] } : undefined;
 };
@@ -110,7 +134,7 @@ function evaluateReplication(
 }
 
 function evaluateOther(
-  { user, kind, object, stored }: AdmissionRequest,
+  { user, kind, object, stored, declaredBy }: AdmissionRequest,
   namespace: KubernetesObject,
 ): string | undefined {
   if (readReplicaState(namespace).mode !== 'standby') return undefined;
@@ -119,7 +143,9 @@ function evaluateOther(
     return `namespace ${name} is a standby, and accepts new instances and volumes only from its replicator`;
   if (kind.served.plural !== instances.plural) return undefined;
   const [before, after] = [stored, object].map((one) => (one as unknown as Instance).spec.running); // validated before admission
-  const isPerson = user.name !== transferUser && linkOfUser(user.name) === undefined;
+  // A manifest that both sites share may start the original. Its replica stays stopped all the same.
+  const isPerson =
+    declaredBy === undefined && user.name !== transferUser && linkOfUser(user.name) === undefined;
   return isPerson && !wantsRunning({ running: before }) && wantsRunning({ running: after })
     ? `namespace ${name} is a standby, so its instances cannot start; "muster project promote-replica ${name}" makes it the leader`
     : undefined;

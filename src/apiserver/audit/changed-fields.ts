@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { lastAppliedAnnotation } from '../../api/declared/declaring-managers.ts';
 import { asObject, isJsonObject } from '../../base/json-object.ts';
-import { lastAppliedAnnotation } from '../managed-fields/last-applied.ts';
 
 /** The metadata fields that the server updates on every write, and that are not reported as changes. */
 const bookkeeping: ReadonlySet<string> = new Set([

@@ -1,8 +1,12 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import type { StoredEntry } from '../../consensus/store/store.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { viewStore } from '../admission/store-view.ts';
+import { recordDecisions } from '../declared/record-decisions.ts';
+import { reportUnlistedWrites } from '../declared/report-unlisted-writes.ts';
 import { typesOfKind } from '../managed-fields/field-types.ts';
 import { updateManagedFields } from '../managed-fields/track-write.ts';
+import { typeOfObject } from '../managed-fields/typed/field-type.ts';
 import { commitWrite, replaceStored } from '../registry/commit-write.ts';
 import { memoize } from '../../base/memoize.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
@@ -28,20 +32,27 @@ const manager = 'muster-apiserver';
  * retried, because the conflicting change triggers another pass.
  */
 export async function updateStoredObject(
-  { store, clock, registry, term, signal }: ControllerContext,
+  { store, clock, registry, logger, term, signal }: ControllerContext,
   { kind, entry }: Omit<StoredObject, 'object'>,
   edited: JsonObject,
 ): Promise<void> {
   const self = { name: manager, operation: 'Update', apiVersion: kind.apiVersion, subresource: '' } as const;
+  const stored = kind.codec.decode(entry);
+  const change = { stored, object: edited, type: typeOfObject(kind.served.schema) };
+  const isEnding = metadataOf(stored).deletionTimestamp !== undefined;
+  const { object: recorded = edited, unlisted = [] } = isEnding
+    ? {}
+    : recordDecisions(viewStore(store), 'controller', change);
+  reportUnlistedWrites(logger, unlisted);
   // Updates managedFields, so that removed fields lose their owners.
   const object = updateManagedFields(
     { kind: 'update', self, sent: undefined, isPatch: false },
     {
-      stored: kind.codec.decode(entry),
+      stored,
       isChanged: true,
       time: formatTimestamp(clock.now()),
       findType: typesOfKind(registry, kind),
-      object: withMetadata(edited, withoutEmptyLists(metadataOf(edited))),
+      object: withMetadata(recorded, withoutEmptyLists(metadataOf(recorded))),
     },
   );
   const { operation, isRemoval } = replaceStored(kind, entry.key, object);

@@ -1,3 +1,4 @@
+import { lastAppliedAnnotation } from '../../api/declared/declaring-managers.ts';
 import { asObject, isJsonObject, ownProperty, valueAt, type JsonObject } from '../../base/json-object.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import { encodeSorted } from './sets/encode-sorted.ts';
@@ -8,7 +9,6 @@ import type { FieldType } from './typed/field-type.ts';
 
 /** Only an apply with kubectl's default field manager can be a migration from client-side `kubectl apply`. */
 export const migratingManager = 'kubectl';
-export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 const maxAnnotationsBytes = 262_144;
 
 /**
@@ -36,7 +36,7 @@ export function rewriteLastApplied(object: JsonObject, configuration: JsonObject
   return { ...object, metadata: { ...metadata, annotations: isTooLong ? others : rewritten } };
 }
 
-function readLastApplied(object: JsonObject): JsonObject | undefined {
+export function readLastApplied(object: JsonObject): JsonObject | undefined {
   const text = ownProperty(annotationsOf(object), lastAppliedAnnotation);
   if (typeof text !== 'string') return undefined;
   try {

@@ -8,6 +8,7 @@ import { renameAnnotation } from '../../api/names.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { decodePeer, encodePeer, peersPrefix } from '../../consensus/membership/peer-entry.ts';
 import type { WriteDeps } from '../admission/admission-rule.ts';
+import { buildTombstoneWrite } from '../declared/tombstones.ts';
 import { decodePatchBody } from '../decode/decode-body.ts';
 import { headerOf } from '../http/exchange.ts';
 import { readBody } from '../http/request-body.ts';
@@ -58,10 +59,19 @@ export async function patchPeerNameAndAddress(
         { kind: 'put', key, value: kind.codec.encode(object) },
       ] as const;
       const { revision } = entry;
+      const tombstone = buildTombstoneWrite(deps, kind, member, {
+        cause: 'Renamed',
+        successor: `to ${next.name}`,
+      });
       write = {
         ...write,
-        companions,
-        conditions: [...conditions, { key: entry.key, revision }, { key, revision: 0 }],
+        companions: [...companions, ...tombstone.companions],
+        conditions: [
+          ...conditions,
+          { key: entry.key, revision },
+          { key, revision: 0 },
+          ...tombstone.conditions,
+        ],
       };
     }
     const result = await commitWrite(deps, write, exchange.signal);

@@ -16,6 +16,7 @@ import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
+import { checkNotDeclared } from '../../runtime/check-not-declared.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
@@ -230,8 +231,10 @@ export function resumeSchedule(connection: ClusterConnection, name: string): Pro
 }
 
 export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
-  const { spec } = await getSchedule(connection, name);
+  const schedule = await getSchedule(connection, name);
+  const { spec } = schedule;
   const { clusterApi, signal } = connection;
+  await checkNotDeclared(clusterApi, [{ resource: backupSchedules, object: schedule }], signal);
   // Look for other schedules that use the Secret from `create`, because it would be garbage-collected with this one.
   const secret = { namespace: systemNamespace, name: `backup-${name}` };
   const isShared = (await clusterApi.list(backupSchedules, {}, signal)).items.some(

@@ -29,7 +29,7 @@ import { keyOf, keyInNamespaceOf } from '../../api/resource.ts';
 import { isProblem, statusSummaryOf } from '../../api/status-summary.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
-import { evaluateManifests } from './evaluate-manifests.ts';
+import { evaluateManifests, evaluateOverruled } from './evaluate-manifests.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
@@ -93,6 +93,7 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
     ...evaluateFeatureLevelHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),
+    ...reading.others.flatMap(evaluateOverruled),
   ];
   return [...findings, ...evaluateObjects(reading, findings)];
 }

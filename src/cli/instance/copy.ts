@@ -18,7 +18,6 @@ import { waitForInstance } from './shared/wait-for-instance.ts';
 import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { hasLinkPrefix, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
-import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { chooseSnapshot } from './snapshots.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -108,7 +107,6 @@ export async function renameInstance(
   if (parseSnapshotArgument(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
   const former = await getInstance(connection, from);
   const wanted = buildRenamedInstance(former, name);
-  warnIfManagedByGit(former, 'gone');
   const references = await findNameReferences(connection, from, name);
   const created = await clusterApi.create(instances, wanted, signal);
   for (const line of references) console.error(line);

@@ -1,13 +1,14 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
+import { checkNotDeclared } from '../../runtime/check-not-declared.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 import { deleteSnapshot } from './snapshots.ts';
-import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
@@ -29,6 +30,7 @@ export async function startInstances(
     flags,
     (one) => !shouldRun(one) || one.spec.frozen === true,
   );
+  await checkAll(connection, found, (one) => buildRunPatch(one, true, flags));
   await inBootOrder(connection, found, { ...flags, direction: 'start' }, (one) =>
     setRunning(connection, one, true, flags),
   );
@@ -41,6 +43,7 @@ export async function freezeInstances(
 ): Promise<void> {
   const found = await getInstances(connection, names);
   refuseStopped(found);
+  await checkAll(connection, found, () => ({ spec: { frozen: true } }));
   await Promise.all(found.map((instance) => freeze(connection, instance, flags)));
 }
 
@@ -51,6 +54,7 @@ export async function unfreezeInstances(
 ): Promise<void> {
   const found = await getInstances(connection, names);
   refuseStopped(found);
+  await checkAll(connection, found, (one) => buildRunPatch(one, true, flags));
   await Promise.all(found.map((instance) => setRunning(connection, instance, true, flags)));
 }
 
@@ -60,6 +64,7 @@ export async function stopInstances(
   flags: ChoiceFlags,
 ): Promise<void> {
   const found = await chooseInstances(connection, names, flags, (one) => shouldRun(one) || isUp(one));
+  await checkAll(connection, found, (one) => buildRunPatch(one, false, flags));
   await inBootOrder(connection, found, { ...flags, direction: 'stop' }, (one) =>
     setRunning(connection, one, false, flags),
   );
@@ -103,6 +108,7 @@ export async function deleteInstances(
   if (running !== undefined && force !== true) {
     throw new UsageError(`${running.metadata.name} is running; stop it first, or pass --force`);
   }
+  await checkAll(connection, found);
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
     const references = await findNameReferences(connection, name);
@@ -113,11 +119,24 @@ export async function deleteInstances(
       signal,
     );
     // Printed only now, because the server refuses to delete a protected instance.
-    warnIfManagedByGit(instance, 'gone');
     for (const line of references) console.error(line);
   }
   if (wait === false) return;
   await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));
+}
+
+/** Refuses the command for all instances if Git would undo it for one. Without a patch, they are to be deleted. */
+async function checkAll(
+  { clusterApi, signal }: ClusterConnection,
+  found: readonly Instance[],
+  buildPatch?: (instance: Instance) => object,
+): Promise<void> {
+  const writes = found.map((object) => ({
+    resource: instances,
+    object,
+    ...(buildPatch && { patch: buildPatch(object) }),
+  }));
+  if (writes.length > 1) await checkNotDeclared(clusterApi, writes, signal);
 }
 
 function refuseStopped(found: readonly Instance[]): void {

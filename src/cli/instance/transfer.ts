@@ -5,7 +5,6 @@ import { findCondition } from '../../api/conditions.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { warnIfManagedByGit } from './shared/warn-if-managed-by-git.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
@@ -50,8 +49,6 @@ export async function transferInstance(
     throw new UsageError(
       'a snapshot cannot be copied to another cluster directly; copy it to an instance first',
     );
-  if (mode === 'Move' && to !== undefined)
-    warnIfManagedByGit(await getInstance(connection, original), 'gone');
   const spec = { of: { kind: 'Instance', name: original }, from, to, mode, name: copy || undefined } as const;
   return runTransfer(
     connection,
@@ -96,7 +93,6 @@ export async function transferToNamespace(
   await requireNamespace(connection, targetNamespace);
   await buildMemberAndPoolChanges(connection, instance, flags);
   if (mode === 'Move') {
-    warnIfManagedByGit(instance, 'gone');
     for (const [device, { nic }] of Object.entries(instance.spec.devices ?? {})) {
       const reserved = [nic?.hwaddr, nic?.ipv4Address, nic?.ipv6Address].filter((one) => one !== undefined);
       if (reserved.length > 0)

@@ -1,3 +1,4 @@
+import { commandHeaders } from '../../api/declared/refusals.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ApiEndpoint, CredentialSource } from '../../runtime/api-connection.ts';
 import { chooseEndpoint } from './choose-endpoint.ts';
@@ -39,7 +40,8 @@ export async function withCluster<T>(
   const signal = AbortSignal.timeout(limitMs);
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[clusterLinkEnvVar] ?? '';
-  const endpoint = link === '' ? own : linkEndpoint(own, link);
+  const reached = link === '' ? own : linkEndpoint(own, link);
+  const endpoint = { ...reached, extraHeaders: { ...reached.extraHeaders, ...commandHeaders } };
   const clusterApi = createClusterApi({
     ...endpoint,
     fieldValidation: 'Strict',

@@ -18,7 +18,7 @@ export interface BrowserRequest {
 
 // An allowlist, so that only the kubeconfig determines the caller's identity.
 const passedOn =
-  /^(?:accept|accept-encoding|content-type|user-agent|sec-websocket-(?:key|protocol|version))$/;
+  /^(?:accept|accept-encoding|content-type|muster-command|user-agent|sec-websocket-(?:key|protocol|version))$/;
 const notPassedBack = /^(?:connection|keep-alive|set-cookie|transfer-encoding|upgrade)$/;
 
 /** Streams the request and the response. A read-only request is retried once if its member turns out to be gone. */

@@ -79,14 +79,24 @@ export const releaseCopiesPhase: Phase = async (context) => {
     );
     return 'Tidying';
   }
-  for (const { original } of pairs) {
+  const { to, targetNamespace } = context.spec;
+  const place = targetNamespace === undefined ? describeCluster(to) : `namespace ${targetNamespace}`;
+  for (const { original, copy } of pairs) {
     const found = await source.getDisk(original);
     if (found?.metadata.uid === original.uid && found.spec.hold === run)
-      await source.delete(resourceOf(found), found, status.requestedBy);
+      await source.delete(resourceOf(found), found, status.requestedBy, {
+        cause: 'Moved',
+        successor: `to ${copy.name} in ${place}`,
+      });
   }
   status.copiedAt = status.passAt;
   return 'Tidying';
 };
+
+/** The source of a Transfer with `spec.from` has its own name for this cluster. */
+function describeCluster(link: string | undefined): string {
+  return link === undefined ? 'a linked cluster' : `cluster ${link}`;
+}
 
 function hasArrived(context: TransferContext, pair: DiskCopyPair, copy: InstanceOrVolume): boolean {
   return context.spec.live === true && isInstance(copy)

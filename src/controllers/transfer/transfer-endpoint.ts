@@ -21,7 +21,7 @@ import {
   findProfileSpecSizeProblem,
   findMalformedMapProblem,
 } from '../../reconcilers/transfer/evaluate-weight.ts';
-import type { ClusterApi, ListOptions } from '../../runtime/cluster-api.ts';
+import type { ClusterApi, DeleteOptions, ListOptions } from '../../runtime/cluster-api.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 
 /** The API clients of a transfer. Neither has a controller's permissions. */
@@ -149,11 +149,17 @@ export class TransferEndpoint {
     resource: Resource<T>,
     { metadata }: T,
     requestedBy: string | undefined,
+    tombstone?: DeleteOptions['tombstone'],
   ): Promise<void> {
     const { name, uid = '', deletionTimestamp } = metadata;
     if (deletionTimestamp !== undefined) return;
     await this.#ask(
-      this.#api.delete(resource, { namespace: this.#namespace, name }, { uid, requestedBy }, this.#signal),
+      this.#api.delete(
+        resource,
+        { namespace: this.#namespace, name },
+        { uid, requestedBy, tombstone },
+        this.#signal,
+      ),
     );
   }
 

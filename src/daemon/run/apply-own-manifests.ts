@@ -34,7 +34,7 @@ export async function applyOwnManifests(
     random,
     logger,
   };
-  const publish = createPublisher(clusterApi, config.name, clock);
+  const publish = createPublisher(clusterApi, { name: config.name, sources }, clock);
   await Promise.all(
     sources.map((source) =>
       reconcileManifests(
@@ -57,7 +57,7 @@ export async function applyOwnManifests(
 /** Returns a function that reports the findings of all directories in one condition of the Member. */
 function createPublisher(
   clusterApi: ClusterApi,
-  name: string,
+  { name, sources }: { readonly name: string; readonly sources: readonly ManifestSource[] },
   clock: Clock,
 ): (source: string, findings: ManifestFindings, signal: AbortSignal) => Promise<void> {
   const bySource = new Map<string, ManifestFindings>();
@@ -72,7 +72,11 @@ function createPublisher(
         contested: all.flatMap((one) => one.contested ?? []),
       };
       if (isDeepStrictEqual(merged, published)) return;
-      const edit = (status: MemberStatus): void => reportFindings(status, merged, clock.now());
+      const edit = (status: MemberStatus): void => {
+        reportFindings(status, merged, clock.now());
+        // An inventory outlives the flag, so this tells the API server which directories would still undo a command.
+        status.manifestSources = sources.length === 0 ? undefined : sources.map(({ id }) => id);
+      };
       const member = await editOwnStatus(
         clusterApi,
         { name, fieldManager: manifestFieldManager },

@@ -1,6 +1,7 @@
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import { isWitness } from '../../api/cluster/witness.ts';
 import { members } from '../../api/generated/resources.ts';
+import { operationUserExtraKey } from '../../api/operation.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { compilePlacementExpression } from '../../apiserver/cel/placement-expression.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
@@ -119,7 +120,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       connectAsRequester: (user) =>
         createClusterApi({
           ...endpoint,
-          connectInside: () => deps.connectInside(user),
+          connectInside: () => deps.connectInside({ ...user, extra: { [operationUserExtraKey]: ['true'] } }),
           extraHeaders: leaderHeaders(term),
         }),
       ovnSigner,

@@ -12,7 +12,7 @@ import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
-import { propagateRename } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
@@ -105,6 +105,11 @@ async function renameAcl(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = await checkNewName(call, body);
   body.finish();
+  await checkRenameNotDeclared(
+    call.clusterApi,
+    { resource: networkACLs, object: acl, to: name },
+    call.signal,
+  );
   const { annotations = {}, labels = {} } = acl.metadata;
   const renamed = await createObject(call, networkACLs, { name, annotations, labels }, { spec: acl.spec });
   await removeAndWait(call, networkACLs, acl).catch(async (error: unknown) => {

@@ -10,7 +10,7 @@ import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { propagateRename } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import { waitForCondition, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
@@ -222,6 +222,11 @@ async function renameNetwork(given: Call): Promise<Reply> {
   );
   if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)
     throw new LxdError(400, 'A network with forwards, peers or raw.dnsmasq cannot be renamed');
+  await checkRenameNotDeclared(
+    call.clusterApi,
+    { resource: networks, object: network, to: name },
+    call.signal,
+  );
   const named = (one: string): Network => copyAsNewObject(one, withChosenSubnets(network));
   const renamed = await call.clusterApi.create(networks, named(name), call.signal);
   try {

@@ -34,7 +34,7 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { propagateRename } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { presentEmptyDefaultProfile } from '../instances/first-profile.ts';
@@ -243,6 +243,11 @@ async function renameProject(call: Call): Promise<Reply> {
   const name = checkName('project', body.text('name'));
   body.finish();
   await requireEmpty(call, project.namespace, 'renamed');
+  await checkRenameNotDeclared(
+    call.clusterApi,
+    { resource: namespaces, object: project.namespace, to: name },
+    call.signal,
+  );
   const profile = await findObject(within(call, project.namespace), profiles, defaultProfile);
   await establish(call, { ...project, namespace: copyAsNewObject(name, project.namespace) });
   return call.startOperation({

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
+import { inventoryName, parseInventory, inventoryIdOf } from '../../api/declared/inventory.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { inventoryName, mergeInventories, parseInventory, writeInventory } from '../inventory.ts';
+import { mergeInventories, writeInventory } from '../inventory.ts';
 import { listKinds, readDefinitions } from '../kinds.ts';
 import { findApprovalHold } from './find-approval-hold.ts';
 import { parseCommit } from './parse-commit.ts';
@@ -17,7 +18,7 @@ import type {
   CommitRejection,
   RepositoryState,
 } from './repository-state.ts';
-import { inventoryIdOf, storeCommit, type StoredCommit } from './stored-commit.ts';
+import { storeCommit, type StoredCommit } from './stored-commit.ts';
 import { dryRunCommit } from './dry-run-commit.ts';
 
 interface TakeDeps extends PlanPruningDeps {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isApiError } from '../../api/api-error.ts';
+import { isApiError, type StatusCause } from '../../api/api-error.ts';
+import { findSkipCause } from '../../api/declared/refusals.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
@@ -18,6 +19,10 @@ export interface CachedApplyResult {
   readonly live: KubernetesObject | undefined;
   /** Set only if the drift was not corrected. */
   readonly drift?: Drift;
+  /** Why the API does not create the object from this manifest. */
+  readonly skipped?: StatusCause;
+  /** Set once a skipped object can be applied. */
+  readonly isDue?: true;
 }
 
 export interface ApplyDeps {
@@ -56,6 +61,7 @@ export function findCachedApplyResult(
   const finding = findings.get(planned.key);
   const holds =
     finding !== undefined &&
+    finding.isDue !== true &&
     isDeepStrictEqual(finding.sent, planned.object) &&
     isUnchangedIgnoringStatus(finding.live, watches.get(planned));
   return holds ? finding : undefined;
@@ -82,11 +88,23 @@ export async function applyObjects(
     try {
       await applyAndNote(deps, planned, manner, signal);
     } catch (error) {
+      if (noteSkipped(deps, planned, error)) continue;
       deps.findings.delete(planned.key);
       problems.push(toProblem(planned, error, signal));
     }
   }
   return problems;
+}
+
+/** Returns whether the error says that the object is to be left out, and caches that. */
+export function noteSkipped(
+  { findings }: ApplyDeps,
+  { key, object }: PlannedObject,
+  error: unknown,
+): boolean {
+  const skipped = findSkipCause(error);
+  if (skipped !== undefined) findings.set(key, { sent: object, live: undefined, skipped });
+  return skipped !== undefined;
 }
 
 async function applyAndNote(
@@ -100,8 +118,10 @@ async function applyAndNote(
   if (live?.metadata.deletionTimestamp !== undefined) throw new Error(describePendingDeletion(live));
   const drift = findDrift(live, result);
   if (!isDryRun) {
+    // The first apply of an object that was skipped reverts no change.
+    const isFirst = deps.findings.get(key)?.skipped !== undefined;
     deps.findings.set(key, { sent, live: withoutManagedFields(result) });
-    if (drift !== undefined) found(drift, result);
+    if (drift !== undefined && !isFirst) found(drift, result);
     return;
   }
   const told = deps.findings.get(key)?.drift;

@@ -6,6 +6,7 @@ import { formatBriefly, summarizeFindings } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
 import type { WithheldErasure } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
+import { listOverruled } from './overruled-objects.ts';
 import type { LastFetchResult, CommitRejection, RepositoryState } from './repository-state.ts';
 import { describeWithheld } from './withhold-erasures.ts';
 
@@ -73,7 +74,13 @@ export function describeStatus(state: RepositoryState, pass: SyncPass): SyncRepo
     ready: isAwaiting ? describeFetching(state.repository.spec) : describeReady(state, pass),
     drifted,
     warnings: kept?.plan.warnings ?? [],
-    fields: { drift: firstOf(drift), ...ofKept, ...ofPruning, ...ofFetch },
+    fields: {
+      drift: firstOf(drift),
+      overruled: firstOf(listOverruled(findings, kept?.plan.objects ?? [])),
+      ...ofKept,
+      ...ofPruning,
+      ...ofFetch,
+    },
   };
 }
 

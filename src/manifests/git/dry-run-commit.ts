@@ -3,7 +3,13 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { hasSameDesiredState } from '../../runtime/commit.ts';
 import { formatKind, listKindsOfCrd } from '../kinds.ts';
-import { applyPlannedObject, findCachedApplyResult, toProblem, type ApplyDeps } from './apply-objects.ts';
+import {
+  applyPlannedObject,
+  findCachedApplyResult,
+  noteSkipped,
+  toProblem,
+  type ApplyDeps,
+} from './apply-objects.ts';
 import type { PlannedObject } from './plan-commit.ts';
 
 const maxProblems = 50;
@@ -30,6 +36,7 @@ export async function dryRunCommit(
       const isMissing = live === undefined || live.metadata.deletionTimestamp !== undefined;
       if (isMissing || !hasSameDesiredState(live, result)) expect(planned);
     } catch (error) {
+      if (noteSkipped(deps, planned, error)) continue;
       if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
       else problems.push(toProblem(planned, error, signal));
     }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { gitManager } from '../../api/declared/declaring-managers.ts';
 import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { isJsonObject } from '../../base/json-object.ts';
@@ -8,7 +9,7 @@ import { describeRef, refOf } from '../object-ref.ts';
 
 export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
 
-export const gitFieldManager = 'muster-git';
+export const gitFieldManager = gitManager;
 export const maxDriftFields = 10;
 const maxManagers = 10;
 

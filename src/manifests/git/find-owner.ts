@@ -1,11 +1,16 @@
 import { configMaps } from '../../api/builtin.ts';
+import {
+  inventoryName,
+  parseInventory,
+  inventoryIdOf,
+  parseRepositorySource,
+} from '../../api/declared/inventory.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
-import { inventoryName, parseInventory, removedObjectsPseudoFile } from '../inventory.ts';
+import { removedObjectsPseudoFile } from '../inventory.ts';
 import { formatRef, refOf } from '../object-ref.ts';
 import { sourceOf } from '../prune-objects.ts';
-import { inventoryIdOf } from './stored-commit.ts';
 
 /** Returns a display name of the other source that manages the object, or undefined if it may be taken over. */
 export type FindOtherManagingSource = (
@@ -28,7 +33,7 @@ export function createOwnerFinder(
   return async (live, signal) => {
     const source = sourceOf(live);
     if (live === undefined || source === undefined || source === own || source === seeds) return undefined;
-    const place = parseSource(source);
+    const place = parseRepositorySource(source);
     if (!claims.has(source)) {
       const repository = place && (await clusterApi.get(gitRepositories, place, signal));
       claims.set(
@@ -41,12 +46,6 @@ export function createOwnerFinder(
       ? `the manifests directory ${source}`
       : `GitRepository ${place.namespace}/${place.name}`;
   };
-}
-
-/** The inverse of `sourceAnnotationPrefixOf`. Returns undefined for a directory. */
-function parseSource(source: string): { readonly namespace: string; readonly name: string } | undefined {
-  const [, namespace, name] = /^git:([a-z0-9-]+):([a-z0-9][a-z0-9.-]*)$/.exec(source) ?? [];
-  return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
 
 async function readClaims(

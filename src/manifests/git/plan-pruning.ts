@@ -1,10 +1,10 @@
 import { configMaps } from '../../api/builtin.ts';
+import { inventoryName, parseInventory, inventoryIdOf } from '../../api/declared/inventory.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { isApiError } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Plan, PlanChange } from '../../api/plan.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { inventoryName, parseInventory } from '../inventory.ts';
 import { refOf } from '../object-ref.ts';
 import { listLaterEffects, type JudgePruning } from '../prune-judge.ts';
 import { hasRemovedObjects } from '../prune-objects.ts';
@@ -12,7 +12,6 @@ import { applyPlannedObject, type ApplyDeps } from './apply-objects.ts';
 import { planChanges } from './plan-changes.ts';
 import { sourceAnnotationPrefixOf, type PlannedObject } from './plan-commit.ts';
 import type { EnforcedCommit } from './repository-state.ts';
-import { inventoryIdOf } from './stored-commit.ts';
 
 export interface PlanPruningDeps extends ApplyDeps {
   readonly clusterApi: ClusterApi;

@@ -1,9 +1,10 @@
 import { isApiError } from '../../api/api-error.ts';
 import { configMaps } from '../../api/builtin.ts';
+import { inventoryName, parseInventory, inventoryIdOf } from '../../api/declared/inventory.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { inventoryName, parseInventory, withRemovedObjects, writeInventory } from '../inventory.ts';
+import { withRemovedObjects, writeInventory } from '../inventory.ts';
 import type { KindResolver } from '../kinds.ts';
 import { describeRef, refOf } from '../object-ref.ts';
 import { unreadableObject, type JudgePruning } from '../prune-judge.ts';
@@ -12,7 +13,6 @@ import type { ApplyDeps } from './apply-objects.ts';
 import type { ErasureGuard } from './erasure-guard.ts';
 import { sourceAnnotationPrefixOf } from './plan-commit.ts';
 import type { CommitPruning, EnforcedCommit } from './repository-state.ts';
-import { inventoryIdOf } from './stored-commit.ts';
 
 interface PruneCommitDeps extends ApplyDeps {
   readonly clusterApi: ClusterApi;

@@ -2,11 +2,11 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { configMaps, secrets } from '../../api/builtin.ts';
 import type { GitContent } from '../../api/cluster/git.ts';
+import { inventoryName, inventoryIdOf } from '../../api/declared/inventory.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { inventoryName } from '../inventory.ts';
 import { gitFieldManager } from './find-drift.ts';
 
 /** The last commit that passed its dry run. Stored beside the inventory, where tenants cannot replace it. */
@@ -19,11 +19,6 @@ export interface StoredCommit {
 
 const commitKey = 'commit.json.gz';
 const namePrefix = inventoryName('git-').name;
-
-/** Uses the UID, so that a later repository with the same name inherits nothing. */
-export function inventoryIdOf({ metadata: { uid = '' } }: Pick<GitRepository, 'metadata'>): string {
-  return `git-${uid}`;
-}
 
 export async function readStoredCommit(
   clusterApi: Pick<ClusterApi, 'get'>,

@@ -27,6 +27,7 @@ import {
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
 import { createOwnerFinder } from './find-owner.ts';
+import { recheckOverruled } from './overruled-objects.ts';
 import { sourceAnnotationPrefixOf } from './plan-commit.ts';
 import type { RepositoryState } from './repository-state.ts';
 import { acceptFetchedCommit } from './accept-fetched-commit.ts';
@@ -103,6 +104,7 @@ async function work(
   const keys = new Set(objects.map(({ key }) => key));
   for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
   state.fights.retain(keys);
+  await recheckOverruled(acting, objects, signal);
   const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
   if (state.withheld.values().some(({ seenAfterFetch }) => seenAfterFetch === state.fetchesBegun))
     deps.requestFetch();

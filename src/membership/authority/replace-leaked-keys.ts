@@ -85,10 +85,10 @@ async function replace(
   const { revision } = record.read();
   const exchange = await createImmediateRotation({ authority, clock });
   // An attacker with the member's disk can run a dictionary attack on the trust password's hash.
-  await clusterApi.delete(secrets, trustPasswordSecretRef, {}, signal);
+  await clusterApi.delete(secrets, trustPasswordSecretRef, { tombstone: { cause: 'Revoked' } }, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;
   const members = leaks.map(({ tombstone }) => tombstone.name);
   logger.warn({ members }, "rotated the cluster's keys: the old ones were on a compromised host");
   // An attacker with the old keys had admin access until now, and may have set a new trust password.
-  await clusterApi.delete(secrets, trustPasswordSecretRef, {}, signal);
+  await clusterApi.delete(secrets, trustPasswordSecretRef, { tombstone: { cause: 'Revoked' } }, signal);
 }

@@ -61,7 +61,13 @@ async function deleteTokens(
     const token = parseJoinTokenSecret(stored);
     if (token === undefined) continue;
     if (!isOver(token)) left += 1;
-    else await clusterApi.delete(secrets, stored.metadata, stored.metadata, signal);
+    else
+      await clusterApi.delete(
+        secrets,
+        stored.metadata,
+        { ...stored.metadata, tombstone: { cause: 'Revoked' } },
+        signal,
+      );
   }
   return left;
 }

@@ -66,7 +66,12 @@ export async function claimToken(
 ): Promise<void> {
   if (token.claimedBy !== undefined) return;
   if (isExpired(token, clock.now())) {
-    await clusterApi.delete(secrets, nameJoinTokenSecret(token.memberName), {}, signal);
+    await clusterApi.delete(
+      secrets,
+      nameJoinTokenSecret(token.memberName),
+      { tombstone: { cause: 'Revoked' } },
+      signal,
+    );
     throw refuse(token.memberName, `it expired at ${token.expiresAt}`);
   }
   const claimed = buildJoinTokenSecret({ ...token, claimedBy: publicKeySha256 });

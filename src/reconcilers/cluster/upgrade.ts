@@ -140,9 +140,12 @@ const moves: Readonly<Record<Step, (member: Member, desired: ClusterUpgrade, wor
     Rebooting: (member, desired) => followHost(member, desired, 'Rebooting'),
     Restoring(member) {
       const { evacuated, update } = member.spec;
-      if (evacuated === true || update !== undefined)
+      if (update !== undefined)
         return { wait: 'restoring', spec: { evacuated: null, evacuation: null, update: null } };
-      return isIn(member, 'Online') ? { next: 'Done' } : { wait: describeLeft('restoring', member) };
+      // The same write cleared both fields, so a user or a manifest has asked for this evacuation, and it stays.
+      return evacuated === true || isIn(member, 'Online')
+        ? { next: 'Done' }
+        : { wait: describeLeft('restoring', member) };
     },
   };
 

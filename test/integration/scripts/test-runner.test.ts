@@ -40,6 +40,7 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
       '.mocharc.json',
       'test/support/reporter.ts',
       'test/support/fix-seeds.ts',
+      'test/support/fail-on-unlisted-writes.ts',
       'test/proof/random.ts',
     ])
       await cp(path.join(root, file), path.join(checkout, file));

@@ -111,7 +111,7 @@ async function installDefinitions(url: string, tls: TestTls): Promise<void> {
   for (const namespace of ['default', 'muster-system']) {
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   }
-  for (const file of readdirSync(definitionsDirectory)) {
+  for (const file of readdirSync(definitionsDirectory).filter((name) => name.endsWith('.yaml'))) {
     const definition = load(
       readFileSync(join(definitionsDirectory, file), 'utf8'),
     ) as CustomResourceDefinition;

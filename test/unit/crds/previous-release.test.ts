@@ -14,6 +14,8 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
 const harmless: Readonly<Record<string, string>> = {
+  'GitRepository.status.overruled': 'only a report, which nothing acts on',
+  'Member.status.manifestSources': 'without it, no command is refused',
   'GitRepository.status.contested': 'only a report, which nothing acts on',
   'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
 };

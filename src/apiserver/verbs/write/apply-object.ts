@@ -1,5 +1,6 @@
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
+import { prepareDeclaredUpdate } from '../../declared/declared-writes.ts';
 import { decodeApplyBody } from '../../decode/decode-body.ts';
 import { parseMediaType } from '../../http/accept.ts';
 import { readBody } from '../../http/request-body.ts';
@@ -77,8 +78,10 @@ async function updateApplied(
 ): Promise<ObjectResult> {
   const { entry, stored } = requireStoredObject(deps, context.kind, application.place);
   checkUidIsKept(context.kind, application.configuration, metadataOf(stored).uid);
-  const merged = mergeApplied(deps, context, application, stored);
-  return replaceObject(deps, context, { ...application, ...merged, entry });
+  const self = managerIdentity(context, application.options.fieldManager, 'Apply');
+  const declared = prepareDeclaredUpdate(deps, context, { self, input: application.configuration, stored });
+  const merged = mergeApplied(deps, context, { ...application, configuration: declared.input }, stored);
+  return replaceObject(deps, context, { ...application, ...merged, entry, declared });
 }
 
 /** Returns the object to store and its managedFields tracking. Throws a 409 that lists all conflicts. */

@@ -4,6 +4,8 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitWrite } from '../../admission/admit.ts';
 import { requirePermission } from '../../authz/authorizer.ts';
 import { attributesOf } from '../../authz/request-attributes.ts';
+import { finishDeclaredCreation, prepareDeclaredCreation } from '../../declared/declared-writes.ts';
+import { identifyWriter } from '../../declared/identify-writer.ts';
 import { readObject } from '../../decode/decode-body.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { type FieldTrackingMode, updateManagedFields } from '../../managed-fields/track-write.ts';
@@ -85,6 +87,9 @@ async function insertOnce(
   exchange.log.createdName = place.name.slice(0, longestName);
   exchange.log.isDryRun = options.isDryRun;
   await exchange.pace();
+  const mode = tracking ?? trackUpdate(context, { input, options });
+  const writer = identifyWriter(context, { self: mode.self, input, stored: undefined });
+  const unburied = prepareDeclaredCreation(deps, context, { writer, place, input });
   const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
   const prepared = restoreObject(deps, context, place, { input, created });
   reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
@@ -94,9 +99,14 @@ async function insertOnce(
   await exchange.pace();
   validateObject(kind, prepared, undefined, exchange.warnings);
   await exchange.pace();
-  const admission = { operation: 'create', kind, place, user, object: prepared } as const;
-  const { object: admitted, conditions, companions } = admitWrite(admission, deps);
-  const tracked = updateManagedFields(tracking ?? trackUpdate(context, { input, options }), {
+  const admission = { operation: 'create', kind, place, user, declaredBy: writer.manager } as const;
+  const accepted = admitWrite({ ...admission, object: prepared }, deps);
+  const {
+    object: admitted,
+    conditions,
+    companions,
+  } = finishDeclaredCreation(deps, context, writer, accepted);
+  const tracked = updateManagedFields(mode, {
     stored: undefined,
     object: admitted,
     isChanged: true,
@@ -107,8 +117,8 @@ async function insertOnce(
   const key = storageKey(kind.prefix, place);
   const write = {
     operation: { kind: 'put', key, value: kind.codec.encode(object) },
-    companions: [...buildDefaultProfileWrite(deps, kind, place), ...companions],
-    conditions: [{ key, revision: 0 }, ...conditions],
+    companions: [...buildDefaultProfileWrite(deps, kind, place), ...unburied.companions, ...companions],
+    conditions: [{ key, revision: 0 }, ...unburied.conditions, ...conditions],
     isDryRun: options.isDryRun,
     term,
   } as const;

@@ -1,3 +1,4 @@
+import { prepareDeclaredDeletion } from '../../declared/declared-writes.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { User } from '../../authn/user.ts';
 import { apiError } from '../../../api/api-error.ts';
@@ -49,6 +50,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const { entry, stored } = requireStoredObject(deps, kind, place);
   checkPreconditions(kind, options, stored);
   admitDelete({ operation: 'delete', kind, place, user, stored }, deps);
+  const tombstone = prepareDeclaredDeletion(deps, removal, stored);
   const marked = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
   const deletion = {
     kind,
@@ -73,7 +75,13 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const commit = (write: Pick<Write, 'isRemoval' | 'operation'>, revision: number): Promise<WriteResult> =>
     commitWrite(
       deps,
-      { ...write, conditions: [{ key: entry.key, revision }], isDryRun: options.isDryRun, term },
+      {
+        ...write,
+        companions: tombstone.companions,
+        conditions: [{ key: entry.key, revision }, ...tombstone.conditions],
+        isDryRun: options.isDryRun,
+        term,
+      },
       signal,
     );
   let { revision } = entry;
@@ -94,7 +102,8 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
     if (noted.kind === 'written') ({ revision } = noted);
   }
   const result = await commit(replacement, revision);
-  if (result.kind === 'conflict') throw new WriteConflict(conflict(kind, place.name));
+  if (result.kind === 'conflict')
+    throw new WriteConflict(conflict(kind, place.name), result.key !== entry.key);
   for (const dependent of dependents) audited?.push(dependent);
   for (const warning of warnings) removal.warnings?.add(warning);
   if (isGone || result.kind === 'dry-run') return { object, isGone };

@@ -3,6 +3,11 @@ import type { StoredEntry } from '../../../consensus/store/store.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitWrite } from '../../admission/admit.ts';
+import {
+  finishDeclaredUpdate,
+  prepareDeclaredUpdate,
+  type PreparedUpdate,
+} from '../../declared/declared-writes.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
 import { type FieldTrackingMode, updateManagedFields } from '../../managed-fields/track-write.ts';
@@ -27,6 +32,8 @@ interface Replacement {
   readonly duplicateFields: readonly string[];
   readonly options: WriteOptions;
   readonly tracking: FieldTrackingMode;
+  /** Set by a server-side apply, which takes this step before it merges its configuration. */
+  readonly declared?: PreparedUpdate;
 }
 
 /**
@@ -36,7 +43,7 @@ interface Replacement {
 export async function replaceObject(
   deps: WriteDeps,
   context: ResourceContext,
-  { place, entry, input, duplicateFields, options, tracking }: Replacement,
+  { place, entry, input, duplicateFields, options, tracking, declared: ofApply }: Replacement,
 ): Promise<ObjectResult> {
   const { kind, exchange, user, term } = context;
   const { subresource } = context.info;
@@ -44,7 +51,11 @@ export async function replaceObject(
   await exchange.pace();
   const stored = kind.codec.decode(entry);
   checkPreconditions(context, input, stored);
-  const { object: prepared, unknownFields } = prepareUpdate(kind, input, stored, subresource);
+  const declared =
+    ofApply === undefined
+      ? prepareDeclaredUpdate(deps, context, { self: tracking.self, input, stored })
+      : { ...ofApply, input };
+  const { object: prepared, unknownFields } = prepareUpdate(kind, declared.input, stored, subresource);
   reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,
     warnings: exchange.warnings,
@@ -52,12 +63,17 @@ export async function replaceObject(
   await exchange.pace();
   validateObject(kind, prepared, stored, exchange.warnings);
   await exchange.pace();
-  const admission = { kind, place, subresource, user, stored, object: prepared };
-  const {
-    object: admitted,
-    conditions,
-    companions,
-  } = admitWrite({ operation: 'update', ...admission }, deps);
+  const admission = {
+    kind,
+    place,
+    subresource,
+    user,
+    stored,
+    object: prepared,
+    declaredBy: declared.writer.manager,
+  };
+  const { conditions, companions, ...accepted } = admitWrite({ operation: 'update', ...admission }, deps);
+  const admitted = finishDeclaredUpdate(deps, context, declared, { stored, object: accepted.object });
   const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
   const object = updateManagedFields(tracking, {
     stored,

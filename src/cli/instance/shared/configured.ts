@@ -5,7 +5,6 @@ import { UsageError } from '../../../base/usage-error.ts';
 import { suggestValidValues } from '../../../base/suggest-valid-values.ts';
 import { reportChangeBlocker } from './find-change-blocker.ts';
 import { getInstance } from './instance-access.ts';
-import { warnIfManagedByGit } from './warn-if-managed-by-git.ts';
 
 /** Instances and profiles have the same settings and devices, so the same commands serve both. */
 export interface InstanceOrProfile {
@@ -28,10 +27,7 @@ export async function openInstanceOrProfile(
   const { clusterApi, namespace, signal } = connection;
   if (kind === 'profile') {
     const change = async (spec: object): Promise<void> => {
-      warnIfManagedByGit(
-        await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal),
-        'changed',
-      );
+      await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal);
     };
     return {
       connection,
@@ -43,7 +39,6 @@ export async function openInstanceOrProfile(
   }
   const change = async (spec: object): Promise<void> => {
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
-    warnIfManagedByGit(changed, 'changed');
     await reportChangeBlocker(connection, changed);
   };
   return {

@@ -6,7 +6,6 @@ import { parseDocument } from '../../../documents/parse-yaml.ts';
 import { readStandardInput, standardInput } from '../../../documents/read-text.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatError } from '../format-error.ts';
-import { warnIfManagedByGit } from '../../instance/shared/warn-if-managed-by-git.ts';
 import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { formatYaml } from '../yaml.ts';
 import { printNote, readInputDocument, type Input, type InputOptions } from './read-input.ts';
@@ -28,7 +27,7 @@ export async function editObject<Spec extends object>(
       return;
     }
     const read = await readInputDocument(connection, resource, { ...options, input, stored: spec, whenBoth });
-    warnIfManagedByGit(await read.write(() => replace(connection, resource, stored, read)), 'changed');
+    await read.write(() => replace(connection, resource, stored, read));
     console.error(`${title} changed.`);
   };
   if (process.stdin.isTTY) await editInEditor(title, formatYaml(spec), (input) => save(input, 'spec'));

@@ -14,6 +14,7 @@ import { writeConfig, type MemberConfig } from '../../../membership/files/config
 import { findReleasePaths } from '../../run/paths.ts';
 import { abandonOperations, abandonRestores } from './abandon-work.ts';
 import { createObjectRewriter } from './create-object-rewriter.ts';
+import { recordOfflineDecisions } from './record-offline-decisions.ts';
 import { markStraysUnreported, membersPrefix } from './rewrite-restored-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
@@ -44,7 +45,10 @@ export async function startNewClusterEpoch(
     const revise = createObjectRewriter(range);
     await beginNewHistory([
       ...plan.operations,
-      ...markStraysUnreported(range(membersPrefix), nowMs),
+      ...recordOfflineDecisions(
+        { get: (key) => state.get(key), logger },
+        markStraysUnreported(range(membersPrefix), nowMs),
+      ),
       ...abandonOperations(revise, 'recovered', nowMs),
       ...abandonRestores(revise, 'recovered', nowMs),
     ]);

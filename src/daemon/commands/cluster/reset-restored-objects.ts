@@ -3,6 +3,7 @@ import {
   suspendedByRestoreCondition,
 } from '../../../api/cluster/restored-repository.ts';
 import { setCondition } from '../../../api/conditions.ts';
+import { isDeclared } from '../../../api/declared/declaring-managers.ts';
 import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
@@ -18,12 +19,13 @@ import {
   images,
   replicators,
 } from '../../../api/generated/resources.ts';
-import { musterGroup } from '../../../api/meta.ts';
+import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
+import { decodeStoredJson } from '../../../apiserver/schema/decode-json.ts';
 import type { BackupHeader } from '../../../backup/backup-index.ts';
 import { buildStatusAfterRestore } from '../../../backup/plan-schedule.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
-import { abandonOperations } from './abandon-work.ts';
+import { abandonOperations, abandonRestores } from './abandon-work.ts';
 import { createObjectRewriter } from './create-object-rewriter.ts';
 
 /** Resets stale status and pending work in a restored cluster. `label` is undefined for a backup of the store alone. */
@@ -33,6 +35,9 @@ export function resetRestoredObjects(
   nowMs: number,
 ): readonly WriteOperation[] {
   const revise = createObjectRewriter((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
+  const restores = entries.filter(({ key }) =>
+    key.startsWith(storagePrefix(musterGroup, backupRestores.plural)),
+  );
   return [
     ...revise(backupSchedules, (schedule) =>
       suspend({ ...schedule, status: buildStatusAfterRestore(schedule, label) }),
@@ -43,11 +48,21 @@ export function resetRestoredObjects(
     ...revise(images, forgetCopies),
     ...revise(clusters, endRequests),
     ...abandonOperations(revise, 'restored', nowMs),
-    // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet.
-    ...entries
-      .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
+    // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet. One from a
+    // manifest stays as failed or finished, because that manifest would start it again.
+    ...abandonRestores(
+      createObjectRewriter(() => restores.filter(hasManifest)),
+      'restored',
+      nowMs,
+    ),
+    ...restores
+      .filter((one) => !hasManifest(one))
       .map(({ key }): WriteOperation => ({ kind: 'delete', key })),
   ];
+}
+
+function hasManifest({ value }: StoredEntry): boolean {
+  return isDeclared(decodeStoredJson(value) as KubernetesObject); // validated when it was stored
 }
 
 /**

@@ -35,6 +35,7 @@ import { printProgress } from '../../print-progress.ts';
 import { openStore } from '../../backup/open-store.ts';
 import { removeMemberFiles, writeMemberFiles } from '../../../membership/files/write-member.ts';
 import { prepareMember, type PrepareFlags } from '../prepare.ts';
+import { recordOfflineDecisions } from './record-offline-decisions.ts';
 import { rewriteRestoredMembers } from './rewrite-restored-members.ts';
 import { resetRestoredObjects } from './reset-restored-objects.ts';
 
@@ -128,14 +129,17 @@ async function restore(
   const offline = { helperPath, directory: draft, id: '1', clock: systemClock, logger };
   const epoch = await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
     await load(entries);
-    const find = (key: string) => entries.find((entry) => entry.key === key);
+    const byKey = new Map(entries.map((entry) => [entry.key, entry]));
+    const find = (key: string) => byKey.get(key);
     const range = (prefix: string) => entries.filter(({ key }) => key.startsWith(prefix));
     const stored = { get: find, range };
     const plan = planRecoveryEpoch(stored, { reason: 'restored', peers: [self], nowMs });
     await beginNewHistory([
       ...plan.operations,
-      ...rewriteRestoredMembers(entries, self, nowMs),
-      ...resetRestoredObjects(entries, label, nowMs),
+      ...recordOfflineDecisions({ get: find, logger }, [
+        ...rewriteRestoredMembers(entries, self, nowMs),
+        ...resetRestoredObjects(entries, label, nowMs),
+      ]),
     ]);
     return plan.epoch;
   });

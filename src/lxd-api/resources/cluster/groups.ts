@@ -5,7 +5,7 @@ import { clusterGroups, instances, members } from '../../../api/generated/resour
 import { defaultClusterGroup } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { propagateRename } from '../../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../../runtime/propagate-rename.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
@@ -142,6 +142,11 @@ async function renameGroup(call: Call): Promise<Reply> {
   const name = checkName('cluster group', (await call.readBody()).text('name'));
   const group = await getRemovable(call, 'renamed');
   await requireUntargeted(call, group);
+  await checkRenameNotDeclared(
+    call.clusterApi,
+    { resource: clusterGroups, object: group, to: name },
+    call.signal,
+  );
   const view = viewGroup(group, await listObjects(call, members));
   const reply = await createGroup(call, name, group.spec?.description, view.members);
   await assign(call, view.name, planMembers(await listObjects(call, members), view.name, []));

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 
 import { buildMarksModule, parseMarks } from '../../../../scripts/generate/build-marks.ts';
 import { buildModules, findStaleModules, readKinds } from '../../../../scripts/generate/build-modules.ts';
-import { buildReferencesModule } from '../../../../scripts/generate/build-references-module.ts';
+import { buildOwnWritesModule, parseOwnWrites } from '../../../../scripts/generate/build-own-writes.ts';
+import {
+  buildReferencesModule,
+  listReferenceFields,
+} from '../../../../scripts/generate/build-references-module.ts';
 import type { KindDefinition, Schema } from '../../../../scripts/generate/kind-definition.ts';
 import { root } from '../../../../scripts/root.ts';
 
@@ -14,6 +18,11 @@ describe('scripts/generate', () => {
     const marks = parseMarks(await readFile(join(root, 'src/api/marks/marks.yaml'), 'utf8'));
     const modules = await buildModules(kinds);
     modules.set('marks.ts', buildMarksModule(marks)).set('references.ts', buildReferencesModule(kinds));
+    const ownWrites = parseOwnWrites(
+      await readFile(join(root, 'crds/writes/writes.yaml'), 'utf8'),
+      listReferenceFields(kinds),
+    );
+    modules.set('own-writes.ts', buildOwnWritesModule(ownWrites));
     assert.deepEqual(await findStaleModules(modules, join(root, 'src/api/generated')), []);
   }).timeout(60_000);
 

@@ -1,0 +1,59 @@
+import { instances, members, snapshots, transfers } from '../../api/generated/resources.ts';
+import { musterApiVersion, type KubernetesObject } from '../../api/meta.ts';
+import { compromisedAnnotation, forceRemovalAnnotation, renameAnnotation } from '../../api/names.ts';
+import type { Resource } from '../../api/resource.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
+import type { Transfer } from '../../api/generated/transfer.ts';
+import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
+
+/** A write by which a user asks Muster to delete an object. */
+export interface DeletingRequest {
+  /** The object that is deleted, in the namespace of the write. Absent if that is the written one. */
+  readonly target?: { readonly resource: Resource<KubernetesObject>; readonly name: string };
+  /** The edit of the manifests that has the same effect, if that is not just to remove the object. */
+  readonly edit?: string;
+}
+
+export function findDeletingRequest(
+  stored: JsonObject | undefined,
+  object: JsonObject,
+): DeletingRequest | undefined {
+  if (object['apiVersion'] !== musterApiVersion) return undefined;
+  if (stored === undefined) return findInNewObject(object);
+  const added = (...path: string[]): unknown => {
+    const value = valueAt(object, path);
+    return value === valueAt(stored, path) ? undefined : value;
+  };
+  const marked = (key: string): unknown => added('metadata', 'annotations', key);
+  // A forced removal annotates first, and the annotation must not stay behind if the deletion is refused.
+  if (marked(forceRemovalAnnotation) === 'true' || marked(compromisedAnnotation) === 'true') return {};
+  if (object['kind'] !== members.kind) return undefined;
+  if (added('spec', 'evacuation', 'remove') === true)
+    return {
+      edit: 'set spec.evacuated: true and spec.evacuation.remove: true, and remove the object once it is gone',
+    };
+  const name = asText(marked(renameAnnotation));
+  if (name === '') return undefined;
+  return {
+    edit: `add the annotation ${renameAnnotation}: ${name}, and replace it by that name once the member has it`,
+  };
+}
+
+function findInNewObject(object: JsonObject): DeletingRequest | undefined {
+  const rename = (resource: Resource<KubernetesObject>, field: string): DeletingRequest | undefined => {
+    const name = asText(valueAt(object, ['spec', field]));
+    const edit = `set metadata.name: ${metadataOf(object).name} and spec.${field}: ${name}`;
+    return name === '' ? undefined : { target: { resource, name }, edit };
+  };
+  if (object['kind'] === instances.kind) return rename(instances, 'renamedFrom');
+  if (object['kind'] === snapshots.kind) return rename(snapshots, 'replaces');
+  if (object['kind'] !== transfers.kind) return undefined;
+  const { apiVersion, kind, metadata, spec } = object as unknown as Transfer; // validated before admission
+  if (spec.mode !== 'Move' || spec.from !== undefined) return undefined;
+  const manifest = JSON.stringify({ apiVersion, kind, metadata: { name: metadata.name }, spec });
+  return {
+    target: { resource: snapshotSources[spec.of.kind], name: spec.of.name },
+    edit: `add ${manifest}, and remove both once it has completed`,
+  };
+}

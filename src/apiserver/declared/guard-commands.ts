@@ -1,0 +1,134 @@
+// A command that one of Muster's syncs would undo is refused. Muster cannot know whether another tool will apply its manifest
+// again, so that causes only a Warning. Clients such as kubectl are never refused, because they are the way to override Git.
+import { directoryManager, gitManager } from '../../api/declared/declaring-managers.ts';
+import { formatFieldPath, overlaps, type FieldPath } from '../../api/declared/field-path.ts';
+import { describeEdit, overruledAnnotation, type OverruledField } from '../../api/declared/overruled.ts';
+import { declaredElsewhereCause } from '../../api/declared/refusals.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { apiError } from '../../api/api-error.ts';
+import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
+import type { StoreView } from '../admission/store-view.ts';
+import type { FieldType } from '../managed-fields/typed/field-type.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
+import { isSecret, listDeclarations } from './declarations.ts';
+import { findManifestConflicts, type ManifestConflict } from './find-conflicts.ts';
+import { findReverter, type Reverter } from './find-reverter.ts';
+import { findListedWrite } from './record.ts';
+import { listChangedPaths, listDeclarableParts, type ObjectChange } from './taken-fields.ts';
+
+export interface Guard {
+  readonly view: StoreView;
+  readonly role: 'command' | 'user';
+  readonly warnings: Set<string>;
+}
+
+const maxEdits = 10;
+
+/** Throws if the edit is refused. Returns the conflicts in which the command overrules the manifest. */
+export function guardEdit(
+  guard: Guard,
+  change: ObjectChange,
+  records: readonly OverruledField[],
+): readonly ManifestConflict[] {
+  const { view, role, warnings } = guard;
+  const { stored, object } = change;
+  const lasting: ManifestConflict[] = [];
+  for (const [manager, all] of Map.groupBy(findManifestConflicts(change, records), (one) => one.manager)) {
+    const reverter = findConcernedReverter(guard, stored, manager);
+    if (reverter === undefined) continue;
+    const lasts = ({ path }: ManifestConflict): boolean => {
+      const entry = role === 'command' ? findListedWrite(view, { writer: role, object, path }) : undefined;
+      return entry !== undefined && (entry.overrulesGit === true || reverter.sync === undefined);
+    };
+    const fields = all
+      .map(({ path }) => formatFieldPath(path))
+      .slice(0, maxEdits)
+      .join(', ');
+    const edit = describeEdits(change, all);
+    lasting.push(...all.filter(lasts));
+    if (all.every(lasts))
+      warnings.add(
+        `${reverter.name} declares another ${fields}, and is overruled; to agree, ${edit} in its manifest`,
+      );
+    else refuseOrWarn(guard, stored, { reverter, edit, declares: `${fields} of ` });
+  }
+  return lasting;
+}
+
+export interface Deletion {
+  readonly stored: JsonObject;
+  readonly type: FieldType;
+  /** The edit of the manifests that has the same effect, if that is not just to remove the object. */
+  readonly edit?: string;
+  /** Set if Muster deletes the object on request, so that it is not created again. */
+  readonly isRequest?: boolean;
+}
+
+/** Throws if the deletion, or the request that leads to it, is refused. */
+export function guardDeletion(guard: Guard, { stored, type, edit, isRequest = false }: Deletion): void {
+  if (metadataOf(stored).deletionTimestamp !== undefined) return;
+  for (const { manager } of listDeclarations(stored, type)) {
+    const reverter = findConcernedReverter(guard, stored, manager);
+    if (reverter === undefined) continue;
+    if (isRequest && (guard.role !== 'command' || reverter.sync === undefined))
+      guard.warnings.add(
+        `${reverter.name} declares ${describeObject(stored)}, which will be gone; update its manifest`,
+      );
+    else
+      refuseOrWarn(guard, stored, {
+        reverter,
+        edit: edit ?? 'remove the object, and repeat this command if it is not pruned',
+        declares: '',
+      });
+  }
+}
+
+/** Edits beside another tool's manifest are everyday use of kubectl, and get no Warning. */
+function findConcernedReverter(
+  { view, role }: Guard,
+  stored: JsonObject,
+  manager: string,
+): Reverter | undefined {
+  const isOurs = manager === gitManager || manager === directoryManager;
+  return role === 'command' || isOurs ? findReverter(view, stored, manager) : undefined;
+}
+
+interface Undoing {
+  readonly reverter: Reverter;
+  readonly edit: string;
+  /** Precedes the object's name. */
+  readonly declares: string;
+}
+
+function refuseOrWarn(
+  { role, warnings }: Guard,
+  stored: JsonObject,
+  { reverter, edit, declares }: Undoing,
+): void {
+  const { name, when, sync } = reverter;
+  const fact = `${name} declares ${declares}${describeObject(stored)}`;
+  if (role !== 'command' || sync === undefined) {
+    warnings.add(`${fact}, and undoes this ${when}`);
+    return;
+  }
+  const remedy = `in ${sync.file}, ${edit}${sync.pause === undefined ? '' : `; or ${sync.pause}`}`;
+  const message = `nothing was changed: ${fact}, and would undo this; ${remedy}`;
+  throw apiError('Forbidden', message, { causes: [{ reason: declaredElsewhereCause, message: remedy }] });
+}
+
+/** Covers the undeclared fields of the write too, but not the marks with which a command steers one run. */
+function describeEdits({ stored, object }: ObjectChange, conflicts: readonly ManifestConflict[]): string {
+  const isMark = ([, , key = '']: FieldPath): boolean => key.startsWith(`${musterGroup}/`);
+  const paths = listDeclarableParts(stored, object)
+    .flatMap((part) => listChangedPaths(valueAt(stored, part), valueAt(object, part), part))
+    .filter((path) => path.at(-1) !== overruledAnnotation)
+    .filter((path) => !isMark(path) || conflicts.some((one) => overlaps(one.path, path)));
+  const edits = paths
+    .slice(0, maxEdits)
+    .map((path) => describeEdit(path, valueAt(object, path), { showsValue: !isSecret(object) }));
+  return [...edits, ...(paths.length > maxEdits ? [`${paths.length - maxEdits} more`] : [])].join(' and ');
+}
+
+function describeObject(object: JsonObject): string {
+  return `${asText(object['kind'])} ${metadataOf(object).name}`;
+}

@@ -1,0 +1,197 @@
+// A tombstone keeps the manifest of an object that Muster has deleted from creating it again. The tombstones of one kind and
+// namespace share a ConfigMap in muster-system, where tenants cannot forge one, and where their number has a limit.
+import { configMaps, namespaces, type ConfigMap } from '../../api/builtin.ts';
+import { overlaps, type FieldPath } from '../../api/declared/field-path.ts';
+import { readOverruled } from '../../api/declared/overruled.ts';
+import { notRecreatedCause } from '../../api/declared/refusals.ts';
+import { tombstoneRules } from '../../api/generated/own-writes.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
+import { isJsonObject, parseJson, valueAt, type JsonObject } from '../../base/json-object.ts';
+import type { AdmissionResult, WriteDeps } from '../admission/admission-rule.ts';
+import { viewStore } from '../admission/store-view.ts';
+import { typeOfObject } from '../managed-fields/typed/field-type.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
+import { prepareCreate } from '../registry/prepare-object.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import type { ResourceKind } from '../registry/resource-kind.ts';
+import { prefixOf, storageKey, type NamespacedName } from '../registry/storage-key.ts';
+import { digestValue, listDeclarations, withStoredData } from './declarations.ts';
+import { listDeclarableParts } from './taken-fields.ts';
+import { clientSideManager } from '../../api/declared/declaring-managers.ts';
+
+interface Tombstone {
+  readonly name: string;
+  readonly cause: string;
+  /** What the object has become, as a phrase such as `to web2`. */
+  readonly successor?: string | undefined;
+  /** One for each tool that declared the object. */
+  readonly manifests: readonly ManifestDigest[];
+}
+
+interface ManifestDigest {
+  readonly digest: string;
+  /** The digests of the paths at which the manifest's value is not known, because another writer has set the field since. */
+  readonly unknown: readonly string[];
+}
+
+export type Burial = Pick<Tombstone, 'cause' | 'successor'>;
+export type Companions = Required<Omit<AdmissionResult, 'object'>>;
+type TombstoneDeps = Pick<WriteDeps, 'clock' | 'registry' | 'store'>;
+
+export const noCompanions: Companions = { companions: [], conditions: [] };
+const dataKey = 'tombstones.json';
+const limits = { count: 500, chars: 500_000 };
+const buriedKinds = new Set(tombstoneRules.values().flatMap(({ kinds }) => kinds));
+
+/** Returns the write that stores the object's tombstone with its deletion. An object without a manifest needs none. */
+export function buildTombstoneWrite(
+  deps: TombstoneDeps,
+  kind: ResourceKind,
+  stored: JsonObject,
+  burial: Burial,
+): Companions {
+  if (tombstoneRules.get(burial.cause)?.kinds.includes(kind.served.kind) !== true || !mayBeBuried(kind))
+    return noCompanions;
+  const metadata = metadataOf(stored);
+  const manifests = listDeclarations(stored, typeOfObject(kind.served.schema)).map(({ manager, values }) => {
+    if (manager === clientSideManager) return { digest: digestManifest(values, []), unknown: [] };
+    const overruled = readOverruled(metadata).flatMap((one) => (one.manager === manager ? [one.path] : []));
+    const foreign = listLeaves(stored).filter((path) => valueAt(values, path) === undefined);
+    const unknown = [
+      ...overruled,
+      ...foreign.filter((path) => !overruled.some((one) => overlaps(one, path))),
+    ].map(digestPath);
+    return { digest: digestManifest(values, unknown), unknown };
+  });
+  if (manifests.length === 0) return noCompanions;
+  const others = readTombstones(deps, kind, metadata).filter(({ name }) => name !== metadata.name);
+  return writeTombstones(deps, kind, metadata, [{ name: metadata.name, ...burial, manifests }, ...others]);
+}
+
+interface Creation {
+  readonly place: NamespacedName;
+  /** The manifest, if the object is created by applying one. */
+  readonly manifest: JsonObject | undefined;
+}
+
+/** Refuses the manifest that a tombstone was written for. Any other creation of that name removes the tombstone. */
+export function checkTombstone(
+  deps: TombstoneDeps,
+  kind: ResourceKind,
+  { place, manifest }: Creation,
+): Companions {
+  const all = mayBeBuried(kind) ? readTombstones(deps, kind, place) : [];
+  const found = all.find(({ name }) => name === place.name);
+  if (found === undefined) return noCompanions;
+  const values = manifest && withStoredData(manifest);
+  if (
+    values === undefined ||
+    !found.manifests.some(({ digest, unknown }) => digest === digestManifest(values, unknown))
+  )
+    return writeTombstones(
+      deps,
+      kind,
+      place,
+      all.filter((one) => one !== found),
+    );
+  const was = [tombstoneRules.get(found.cause)?.was ?? 'deleted', found.successor ?? ''].join(' ').trim();
+  const message = `it was ${was}, so the same manifest does not create it again; remove the manifest, or change its content to get a new object`;
+  throw forbiddenWrite(kind, place.name, message, { reason: notRecreatedCause, message });
+}
+
+function mayBeBuried({ served: { group, kind } }: ResourceKind): boolean {
+  return (group === musterGroup || group === '') && buriedKinds.has(kind);
+}
+
+/** Labels and annotations do not count, because tools put a file name or a commit into them. */
+function digestManifest(values: JsonObject, unknown: readonly string[]): string {
+  const skipped = new Set(unknown);
+  const isKnown = (path: FieldPath): boolean =>
+    path.every((_, index) => !skipped.has(digestPath(path.slice(0, index + 1))));
+  const leaves = listLeaves(values).filter(isKnown);
+  return digestValue(Object.fromEntries(leaves.map((path) => [JSON.stringify(path), valueAt(values, path)])));
+}
+
+function digestPath(path: FieldPath): string {
+  return digestValue(path).slice(0, 8);
+}
+
+function listLeaves(object: JsonObject): readonly FieldPath[] {
+  const below = (path: FieldPath): readonly FieldPath[] => {
+    const value = valueAt(object, path) ?? [];
+    if (isJsonObject(value)) return Object.keys(value).flatMap((key) => below([...path, key]));
+    return Array.isArray(value) && value.length === 0 ? [] : [path];
+  };
+  return listDeclarableParts(object)
+    .filter(([part]) => part !== 'metadata')
+    .flatMap(below);
+}
+
+function nameConfigMap({ served }: ResourceKind, { namespace }: NamespacedName): Required<NamespacedName> {
+  return {
+    namespace: systemNamespace,
+    name: ['tombstones', served.plural, namespace].filter(Boolean).join('.'),
+  };
+}
+
+function readTombstones(
+  { store }: TombstoneDeps,
+  kind: ResourceKind,
+  place: NamespacedName,
+): readonly Tombstone[] {
+  const view = viewStore(store);
+  const found = view.get<ConfigMap>(configMaps, nameConfigMap(kind, place));
+  if (found === undefined) return [];
+  // The garbage collector may not yet have deleted those of an earlier namespace with this name.
+  const owner = place.namespace === undefined ? undefined : view.get(namespaces, { name: place.namespace });
+  if (found.metadata.ownerReferences?.[0]?.uid !== owner?.metadata.uid) return [];
+  const list = parseJson(found.data?.[dataKey] ?? '');
+  return Array.isArray(list) ? list.filter(isTombstone) : [];
+}
+
+/** An administrator may have edited the ConfigMap. */
+function isTombstone(value: unknown): value is Tombstone {
+  const manifests = valueAt(value, ['manifests']);
+  return Array.isArray(manifests) && manifests.every((one) => Array.isArray(valueAt(one, ['unknown'])));
+}
+
+/** `tombstones` begins with the newest. */
+function writeTombstones(
+  { store, registry, clock }: TombstoneDeps,
+  kind: ResourceKind,
+  place: NamespacedName,
+  tombstones: readonly Tombstone[],
+): Companions {
+  const configMapKind = registry.find('', 'v1', configMaps.plural);
+  if (configMapKind === undefined) return noCompanions;
+  const name = nameConfigMap(kind, place);
+  const key = storageKey(prefixOf(configMaps), name);
+  const entry = store.get(key);
+  const conditions = [{ key, revision: entry?.revision ?? 0 }];
+  if (tombstones.length === 0) return { companions: [{ kind: 'delete', key }], conditions };
+  const owner =
+    place.namespace === undefined ? undefined : viewStore(store).get(namespaces, { name: place.namespace });
+  const metadata = {
+    ...name,
+    labels: { [managedByLabel]: managedByMuster },
+    ...(owner && {
+      ownerReferences: [
+        { apiVersion: 'v1', kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid },
+      ],
+    }),
+  };
+  const data = { [dataKey]: encodeNewest(tombstones) };
+  const fresh = prepareCreate(configMapKind, { metadata, data }, name, clock.now()).object;
+  const { uid, creationTimestamp } = metadataOf(
+    entry === undefined ? fresh : configMapKind.codec.decode(entry),
+  );
+  const object = { ...fresh, metadata: { ...metadataOf(fresh), uid, creationTimestamp } };
+  return { companions: [{ kind: 'put', key, value: configMapKind.codec.encode(object) }], conditions };
+}
+
+function encodeNewest(tombstones: readonly Tombstone[]): string {
+  let chars = 0;
+  const texts = tombstones.slice(0, limits.count).map((one) => JSON.stringify(one));
+  return `[${texts.filter(({ length }) => (chars += length) <= limits.chars).join(',')}]`;
+}
