@@ -1,6 +1,7 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { inUseFinalizer } from '../api/names.ts';
 import { findRemovalRule } from '../api/removal-rule.ts';
+import { asObject, valueAt } from '../base/json-object.ts';
 
 /** Explains that a declared object waits for its deletion, and how to get it back. A deletion cannot be withdrawn. */
 export function describePendingDeletion(live: KubernetesObject): string {
@@ -10,7 +11,11 @@ export function describePendingDeletion(live: KubernetesObject): string {
   const place = namespace === undefined ? '' : ` -n ${namespace}`;
   if (findRemovalRule(live)?.holds === 'nothing' && finalizers.join() === inUseFinalizer) {
     const patch = `kubectl patch ${live.kind.toLowerCase()} ${name}${place} --type merge -p '{"metadata":{"finalizers":null}}'`;
-    return `${start}; to recreate it now, remove its finalizer: ${patch}`;
+    const devices = Object.values(asObject(valueAt(live, ['spec', 'devices'])));
+    // A host detaches the NICs of a missing profile, and a guest may not request its address again.
+    const hasNic = devices.some((device) => valueAt(device, ['type']) === 'nic');
+    const caveat = hasNic ? ' and then restart its instances, whose NICs are replugged' : '';
+    return `${start}; to recreate it now, remove its finalizer${caveat}: ${patch}`;
   }
   const way = finalizers.includes(inUseFinalizer)
     ? 'detach what uses it, and do not remove its finalizer'
