@@ -48,6 +48,24 @@ fields:
     paths:
       Member: [spec.evacuated, spec.evacuation]
 
+  - cause: RequestCommand
+    by: a command's request
+    writer: command
+    # The manifest has an earlier request, which would run again. And a UPS cannot wait for a commit.
+    overrulesGit: true
+    paths:
+      BackupSchedule: [spec.drill.run, spec.run]
+      Cluster: [spec.shutdown, spec.upgrade, spec.upgradeHold.finish]
+      GitRepository: [spec.approvedCommit, 'metadata.annotations[muster.dev/sync-request]']
+      Image: [spec.refresh]
+      Instance:
+        - metadata.annotations[muster.dev/force-stop]
+        - metadata.annotations[muster.dev/ignore-autostart]
+        - metadata.annotations[muster.dev/ignore-exit]
+      InstanceSet: [spec.restartedAt, 'metadata.annotations[muster.dev/retry-rollout]']
+      Member: ['metadata.annotations[muster.dev/discard-strays]', 'metadata.annotations[muster.dev/fenced]']
+      Replicator: [spec.run]
+
   - cause: ShutdownEnd
     by: the end of a shutdown
     writer: controller

@@ -78,6 +78,8 @@ export const manifestsComponent = 'muster-manifests';
 
 /** The field manager of the writes with which a rename updates references. */
 export const renameManager = 'muster-rename';
+/** The field manager of a Transfer's writes, in its own and in a linked cluster. */
+export const transferManager = 'muster-transfer';
 
 export function isOwnComponent(name: unknown): boolean {
   return name === controllerComponent || name === agentComponent || name === manifestsComponent;

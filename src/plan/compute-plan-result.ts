@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { customResourceDefinitions } from '../api/builtin.ts';
 import { lastAppliedAnnotation, gitManager } from '../api/declared/declaring-managers.ts';
+import { overruledAnnotation } from '../api/declared/overruled.ts';
 import { findSkipCause } from '../api/declared/refusals.ts';
 import { instances } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -109,6 +110,7 @@ function readRequested(object: KubernetesObject): object {
   const {
     [lastAppliedAnnotation]: _last,
     [manifestAnnotation]: _origin,
+    [overruledAnnotation]: _overruled,
     ...annotations
   } = object.metadata.annotations ?? {};
   return desiredStateOf({ ...object, metadata: { ...object.metadata, annotations } });

@@ -35,7 +35,7 @@ export function guardEdit(
   const lasting: ManifestConflict[] = [];
   for (const [manager, all] of Map.groupBy(findManifestConflicts(change, records), (one) => one.manager)) {
     const reverter = findConcernedReverter(guard, stored, manager);
-    if (reverter === undefined) continue;
+    if (reverter === undefined || suspendsItself(object, reverter)) continue;
     const lasts = ({ path }: ManifestConflict): boolean => {
       const entry = role === 'command' ? findListedWrite(view, { writer: role, object, path }) : undefined;
       return entry !== undefined && (entry.overrulesGit === true || reverter.sync === undefined);
@@ -53,6 +53,15 @@ export function guardEdit(
     else refuseOrWarn(guard, stored, { reverter, edit, declares: `${fields} of ` });
   }
   return lasting;
+}
+
+/** A repository may declare itself. Once it is suspended, it reverts nothing. */
+function suspendsItself(object: JsonObject, reverter: Reverter): boolean {
+  const { namespace = '', name } = metadataOf(object);
+  return (
+    reverter.name === `${asText(object['kind'])} ${namespace}/${name}` &&
+    valueAt(object, ['spec', 'suspend']) === true
+  );
 }
 
 export interface Deletion {

@@ -10,7 +10,7 @@ import type { OwnWriter } from '../../api/declared/own-write.ts';
 import { commandHeader } from '../../api/declared/refusals.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { transferUser } from '../../api/link/replica.ts';
-import { controllersGroup, membersGroup, renameManager } from '../../api/names.ts';
+import { controllersGroup, membersGroup, renameManager, transferManager } from '../../api/names.ts';
 import { operationUserExtraKey } from '../../api/operation.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { User } from '../authn/user.ts';
@@ -38,7 +38,9 @@ export interface SentWrite {
 }
 
 export function identifyWriter(sender: Sender, write: SentWrite): Writer {
-  const role = identifyRole(sender);
+  const found = identifyRole(sender);
+  // The users of a linked cluster reach this one under the link's name too.
+  const role = found === 'transfer' && write.self.name !== transferManager ? 'user' : found;
   const manager = findManifestManager(role, write);
   if (manager !== undefined) return { role: 'manifest', manager };
   return { role: role === 'controller' && write.self.name === renameManager ? 'rename' : role };

@@ -29,11 +29,12 @@ export function findListedWrite(
     path,
   }: { readonly writer: OwnWriter; readonly object: JsonObject; readonly path: FieldPath },
 ): OwnWrite | undefined {
+  // A command that removes a listed field with its parent is an ordinary edit.
+  const isListed = (pattern: FieldPath): boolean =>
+    overlaps(pattern, path) && (writer !== 'command' || path.length >= pattern.length);
   return ownWrites.find((entry) => {
     const patterns = entry.paths[asText(object['kind'])] ?? entry.paths['*'] ?? [];
-    return (
-      entry.writer === writer && patterns.some((one) => overlaps(one, path)) && isInForce(view, entry, object)
-    );
+    return entry.writer === writer && patterns.some(isListed) && isInForce(view, entry, object);
   });
 }
 

@@ -7,6 +7,7 @@ import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
 import { readReplicaState, type ReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { transferManager } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import {
@@ -30,8 +31,6 @@ export interface TransferClients {
   /** Returns a client for the linked cluster, authenticated as the link. */
   readonly linked: (link: string) => ClusterApi;
 }
-
-const fieldManager = 'muster-transfer';
 
 /** Access to one namespace of one cluster, for one pass. Names from the other side cannot reach outside that namespace. */
 export class TransferEndpoint {
@@ -137,7 +136,9 @@ export class TransferEndpoint {
     const { name, resourceVersion } = stored.metadata;
     const body = { ...patch, metadata: { ...patch.metadata, resourceVersion } };
     const place = { namespace: this.#namespace, name };
-    await this.#ask(this.#api.mergePatch(resource, place, body, { fieldManager }, this.#signal));
+    await this.#ask(
+      this.#api.mergePatch(resource, place, body, { fieldManager: transferManager }, this.#signal),
+    );
   }
 
   changeDisk(stored: InstanceOrVolume, draft: InstanceOrVolume): Promise<void> {

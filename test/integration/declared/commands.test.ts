@@ -185,6 +185,19 @@ describe('daemon: commands and controllers under Git', function () {
     await until(instances, at('web'), (one) => one?.spec.resources.cpus === 1);
   });
 
+  it("lets a command's request replace that of a manifest, and a repository that declares itself be suspended", async () => {
+    const own = buildRepository(at('site'), { url: repository.url, suspend: false });
+    const template = { spec: { image: 'busybox' } };
+    const set = build('InstanceSet', 'set', { replicas: 0, restartedAt: '2020-01-01T00:00:00Z', template });
+    await push({ 'site.yaml': own, 'set.yaml': set });
+    const { code, stderr } = await muster('rollout restart set');
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(await listOverruled(), ['InstanceSet default/set spec.restartedAt RequestCommand']);
+    assert.equal((await muster('git suspend site')).code, 0);
+    assert.equal((await muster('git resume site')).code, 0);
+    await push({ 'set.yaml': undefined });
+  });
+
   it('keeps the image of a rebuild, and reports it until a commit agrees', async () => {
     assert.equal((await muster('rebuild other web --force')).code, 0);
     assert.deepEqual(await listOverruled(), ['Instance default/web spec.image Operation']);
