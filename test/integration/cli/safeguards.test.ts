@@ -28,7 +28,11 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } });
     const metadata = { name: 'web', labels: { [gitRepositoryLabel]: 'shop', app: 'web' } };
     const web = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata, spec: { image: 'i' } };
-    assert.equal((await api.send('POST', instances, web)).code, 201);
+    const applying = { 'content-type': 'application/apply-patch+yaml' };
+    assert.equal(
+      (await api.send('PATCH', `${instances}/web?fieldManager=argocd-controller`, web, applying)).code,
+      201,
+    );
   });
   after(async () => {
     await api.close();
@@ -42,14 +46,13 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     assert.equal((await muster('project clear-replica blue --force')).code, 0);
   });
 
-  it('warns that Git may undo a command, and does not copy its label in a rename', async () => {
-    for (const line of ['move web rome:', 'rename web shop --no-wait'])
-      assert.match(
-        (await muster(`${line} -n blue`)).stderr,
-        /^warning: web comes from GitRepository shop: .* recreated/,
-      );
+  it("names the tool that declares an instance, and does not copy Git's label in a rename", async () => {
+    assert.match(
+      (await muster('rename web shop --no-wait -n blue')).stderr,
+      /^Warning: Argo CD .* declares Instance web, which will be gone/m,
+    );
     assert.deepEqual((await api.send('GET', `${instances}/shop`)).body.metadata.labels, { app: 'web' });
-    assert.match((await muster('delete web --no-wait -n blue')).stderr, /^warning: .* recreated/);
+    assert.match((await muster('delete web --no-wait -n blue')).stderr, /^Warning: Argo CD .* undoes this/m);
   });
 
   async function make(kind: string, name: string, spec: object, status: object = {}): Promise<string> {
