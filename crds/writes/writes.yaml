@@ -260,7 +260,7 @@ tombstones:
   Moved: { was: moved, kinds: [Instance, StorageVolume] }
   MemberRemoved: { was: removed from the cluster, kinds: [CephDisk, Member] }
   Finished: { was: deleted after it had finished, kinds: [BackupRestore, Operation] }
-  Revoked: { was: used up or revoked, kinds: [Secret] }
+  Revoked: { was: used up or revoked, kinds: [Secret], isPermanent: true }
 
 # The same manifest creates these objects again.
 recreated:

@@ -35,6 +35,8 @@ export interface TombstoneRule {
   /** Completes "it was …". */
   readonly was: string;
   readonly kinds: readonly string[];
+  /** The tombstone outlasts a new object of that name, which the old manifest must not overwrite. */
+  readonly isPermanent?: boolean;
 }
 
 /** An entry under `defaults`. */

@@ -51,5 +51,5 @@ export const tombstoneRules: ReadonlyMap<string, TombstoneRule> = new Map<string
   ["Moved",{"was":"moved","kinds":["Instance","StorageVolume"]}],
   ["MemberRemoved",{"was":"removed from the cluster","kinds":["CephDisk","Member"]}],
   ["Finished",{"was":"deleted after it had finished","kinds":["BackupRestore","Operation"]}],
-  ["Revoked",{"was":"used up or revoked","kinds":["Secret"]}],
+  ["Revoked",{"was":"used up or revoked","kinds":["Secret"],"isPermanent":true}],
 ]);

@@ -1,6 +1,6 @@
 // The steps that the verbs take so that manifests and Muster do not undo each other's writes.
 import { unescape } from 'node:querystring';
-import { isDeclared } from '../../api/declared/declaring-managers.ts';
+import { clientSideManager, isDeclared } from '../../api/declared/declaring-managers.ts';
 import { describeOverruled, overruledAnnotation, type OverruledField } from '../../api/declared/overruled.ts';
 import { tombstoneHeader } from '../../api/declared/refusals.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -14,6 +14,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { storageKey, type NamespacedName } from '../registry/storage-key.ts';
 import type { ResourceContext } from '../verbs/resource-context.ts';
+import { readClientSideManifest } from './declarations.ts';
 import { findDeletingRequest } from './deleting-requests.ts';
 import { keepDeclaredDefaults } from './find-conflicts.ts';
 import { guardDeletion, guardEdit, type Guard } from './guard-commands.ts';
@@ -22,7 +23,13 @@ import { keepDecisions } from './keep-decisions.ts';
 import { recordDecisions, withDecisions } from './record-decisions.ts';
 import { holds, readRecords, withRecords } from './record.ts';
 import { reportUnlistedWrites } from './report-unlisted-writes.ts';
-import { buildTombstoneWrite, checkTombstone, noCompanions, type Companions } from './tombstones.ts';
+import {
+  buildTombstoneWrite,
+  checkCreation,
+  checkUpdate,
+  noCompanions,
+  type Companions,
+} from './tombstones.ts';
 
 export interface PreparedUpdate {
   readonly writer: Writer;
@@ -42,9 +49,8 @@ export function prepareDeclaredUpdate(
   const type = typeOfObject(context.kind.served.schema);
   const writer = identifyWriter(context, write);
   if (writer.role === 'manifest') {
-    // The object has its tombstone as soon as its deletion begins.
-    if (self.operation === 'Apply' && metadataOf(stored).deletionTimestamp !== undefined)
-      checkTombstone(deps, context.kind, { place: metadataOf(stored), manifest: input });
+    const manifest = writer.manager === clientSideManager ? readClientSideManifest(input) : undefined;
+    checkUpdate(deps, context.kind, stored, manifest ?? input);
     const { repeated, ...kept } = keepDecisions(view, { manager: writer.manager, stored, input, type });
     for (const record of repeated) context.exchange.warnings.add(describeOverruled(asObject(stored), record));
     // A manifest that was saved with "get -o yaml" must not own the record.
@@ -95,7 +101,7 @@ export function prepareDeclaredCreation(
   { kind }: ResourceContext,
   { writer, place, input }: DeclaredCreation,
 ): Companions {
-  return checkTombstone(deps, kind, { place, manifest: writer.role === 'manifest' ? input : undefined });
+  return checkCreation(deps, kind, { place, manifest: writer.role === 'manifest' ? input : undefined });
 }
 
 /** The last step of a creation, after admission. Throws if a command is refused. */

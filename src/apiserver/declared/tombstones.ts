@@ -69,33 +69,48 @@ export function buildTombstoneWrite(
   return writeTombstones(deps, kind, metadata, [{ name: metadata.name, ...burial, manifests }, ...others]);
 }
 
-interface Creation {
+interface Write {
   readonly place: NamespacedName;
-  /** The manifest, if the object is created by applying one. */
+  /** The manifest, if the write applies one. */
   readonly manifest: JsonObject | undefined;
 }
 
 /** Refuses the manifest that a tombstone was written for. Any other creation of that name removes the tombstone. */
-export function checkTombstone(
+export function checkCreation(deps: TombstoneDeps, kind: ResourceKind, write: Write): Companions {
+  const all = readTombstones(deps, kind, write.place);
+  const found = all.find(({ name }) => name === write.place.name);
+  if (found === undefined) return noCompanions;
+  refuseIfBuried(kind, found, write);
+  const others = all.filter((one) => one !== found);
+  return isPermanent(found) ? noCompanions : writeTombstones(deps, kind, write.place, others);
+}
+
+/** Refuses that manifest also while the deletion is in progress, and where it would put a revoked value over a new one. */
+export function checkUpdate(
   deps: TombstoneDeps,
   kind: ResourceKind,
-  { place, manifest }: Creation,
-): Companions {
-  const all = mayBeBuried(kind) ? readTombstones(deps, kind, place) : [];
-  const found = all.find(({ name }) => name === place.name);
-  if (found === undefined) return noCompanions;
-  const values = manifest && withStoredData(manifest);
-  if (
-    values === undefined ||
-    !found.manifests.some(({ digest, unknown }) => digest === digestManifest(values, unknown))
-  )
-    return writeTombstones(
-      deps,
-      kind,
-      place,
-      all.filter((one) => one !== found),
-    );
-  const was = [tombstoneRules.get(found.cause)?.was ?? 'deleted', found.successor ?? ''].join(' ').trim();
+  stored: JsonObject,
+  manifest: JsonObject,
+): void {
+  const place = metadataOf(stored);
+  const found = readTombstones(deps, kind, place).find(({ name }) => name === place.name);
+  if (found !== undefined && (place.deletionTimestamp !== undefined || isPermanent(found)))
+    refuseIfBuried(kind, found, { place, manifest });
+}
+
+function isPermanent({ cause }: Tombstone): boolean {
+  return tombstoneRules.get(cause)?.isPermanent === true;
+}
+
+function refuseIfBuried(
+  kind: ResourceKind,
+  { cause, successor = '', manifests }: Tombstone,
+  { place, manifest }: Write,
+): void {
+  if (manifest === undefined) return;
+  const values = withStoredData(manifest);
+  if (!manifests.some(({ digest, unknown }) => digest === digestManifest(values, unknown))) return;
+  const was = `${tombstoneRules.get(cause)?.was ?? 'deleted'} ${successor}`.trim();
   const message = `it was ${was}, so the same manifest does not create it again; remove the manifest, or change its content to get a new object`;
   throw forbiddenWrite(kind, place.name, message, { reason: notRecreatedCause, message });
 }
@@ -140,6 +155,7 @@ function readTombstones(
   kind: ResourceKind,
   place: NamespacedName,
 ): readonly Tombstone[] {
+  if (!mayBeBuried(kind)) return [];
   const view = viewStore(store);
   const found = view.get<ConfigMap>(configMaps, nameConfigMap(kind, place));
   if (found === undefined) return [];

@@ -176,6 +176,8 @@ describe("the API server: manifests and Muster's decisions", function () {
         await apply(manifest);
         await controller.delete(secrets, manifest.metadata, { tombstone: { cause: 'Revoked' } }, signal);
         assert.match((await tryApply(manifest)).stderr, /used up or revoked/);
+        await admin.create(secrets, { ...manifest, stringData: { password: 'new' } }, signal);
+        assert.match((await tryApply(manifest, force)).stderr, /used up or revoked/);
         await apply({ ...manifest, stringData: { password: 'new' } });
 
         await write(controller, secrets, manifest, { data: { password: btoa('renewed') } });
