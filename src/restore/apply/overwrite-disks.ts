@@ -3,6 +3,7 @@ import { isRestoreFinished, restoredFromAnnotation } from '../../api/cluster/bac
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
+import { lastAppliedAnnotation } from '../../api/declared/declaring-managers.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
@@ -145,7 +146,9 @@ export async function replaceSpec(
   isDryRun: boolean,
 ): Promise<void> {
   if (existing === undefined) return;
-  const { labels, annotations } = object.metadata;
+  const { labels } = object.metadata;
+  // With the record of an older manifest, the next "kubectl apply" would remove restored fields that the present one lacks.
+  const { [lastAppliedAnnotation]: _older, ...annotations } = object.metadata.annotations ?? {};
   const current = await reread(job.own, instances, existing);
   const spec = mergeDiff(current.spec, { ...object.spec, ...stopUnlessClaimed(job, current) });
   await patch(job.user, instances, current, { metadata: { labels, annotations }, spec }, isDryRun);
