@@ -62,6 +62,7 @@ import {
   createBlockingFirewallFinder,
   type FindBlockingFirewalls,
 } from './network/foreign/foreign-firewalls.ts';
+import type { PackageAndPowerControl } from './update/host-system.ts';
 
 /**
  * `real` manages this host. `sim` only simulates it, for tests. `isolated` is the simulation for users' manifests, which also
@@ -94,6 +95,8 @@ export interface Host {
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
   /** Returns the accelerator for VMs, or undefined if VMs cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
+  /** Replaces apt and systemd in an upgrade. Present only in the generated histories. */
+  readonly packages?: PackageAndPowerControl;
   readonly guard: LeaseWatchdog;
   readonly imageStore: ImageStore;
   /** Compresses images. Absent where instances are simulated. */

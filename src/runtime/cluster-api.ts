@@ -33,7 +33,11 @@ export interface ClusterWriter {
     resource: Resource<T>,
     object: T,
     signal: AbortSignal,
-    options?: { readonly isDryRun?: boolean; readonly fieldValidation?: 'Strict' },
+    options?: {
+      readonly isDryRun?: boolean;
+      readonly fieldManager?: string;
+      readonly fieldValidation?: 'Strict';
+    },
   ): Promise<T>;
   /** Sends the whole object back; its resourceVersion is the precondition. */
   update<T extends KubernetesObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;

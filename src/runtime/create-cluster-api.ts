@@ -77,6 +77,7 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
     create(resource, object, signal, { isDryRun = false, ...own } = {}) {
       const path = resourcePath(resource, namespaceOf(object.metadata));
       const query = {
+        fieldManager: own.fieldManager,
         fieldValidation: own.fieldValidation ?? fieldValidation,
         dryRun: isDryRun ? 'All' : undefined,
       };

@@ -8,6 +8,7 @@ export const maxInstances = 8;
 export const served = { app: 'web' };
 export const standbySeconds = 120;
 export const grantedPath = '/granted';
+export const gitAccount = { kind: 'ServiceAccount', name: 'git', namespace: 'default' };
 
 export function build(kind: string, name: string, spec: object, labels?: object): object {
   return { apiVersion, kind, metadata: { name, ...(labels && { labels }) }, spec };
@@ -15,7 +16,6 @@ export function build(kind: string, name: string, spec: object, labels?: object)
 
 /** The objects that exist before each history, besides the image `busybox` and the backup schedule `nightly`. */
 export function buildScene(gitServer: string): readonly object[] {
-  const account = { kind: 'ServiceAccount', name: 'git', namespace: 'default' };
   const rbac = 'rbac.authorization.k8s.io';
   return [
     build('Cluster', 'cluster', {
@@ -54,13 +54,13 @@ export function buildScene(gitServer: string): readonly object[] {
       metadata: { name: 'team' },
       spec: { hard: { 'count/instances.muster.dev': `${maxInstances}` } },
     },
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: account.name } },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: gitAccount.name } },
     {
       apiVersion: `${rbac}/v1`,
       kind: 'RoleBinding',
-      metadata: { name: account.name },
+      metadata: { name: gitAccount.name },
       roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'admin' },
-      subjects: [account],
+      subjects: [gitAccount],
     },
   ];
 }

@@ -9,13 +9,13 @@ import { createUpdateAgent } from '../update/update-agent.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
 
 export function createUpdateLoop(deps: LoopDeps, { members }: AgentInformers) {
-  const { commands, places } = deps.host;
+  const { commands, packages, places } = deps.host;
   const reconcile = createUpdateAgent({
     ...deps,
     members,
     findRebootReason,
     records: createRecordStore(join(places.records, 'updates')),
-    system: createPackageAndPowerControl(commands),
+    system: packages ?? createPackageAndPowerControl(commands),
   });
   return { queue: queueOf(deps, 'update', 1, reconcile), keys: ownKeys(members, hasSpecChanged) };
 }

@@ -1,6 +1,8 @@
 import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
+import { buildVolumeDevice } from '../scene.ts';
 
 export const attach = defineAction({
   weight: 2,
@@ -19,11 +21,17 @@ export const attach = defineAction({
     const line = isDetaching
       ? `detach ${pool} ${volume} ${instance}`
       : `attach ${pool} ${volume} ${instance} /${volume}`;
-    return run.muster(`storage volume ${line}`, {
-      resource: instances,
-      name: instance,
-      isDone: (one) =>
-        Object.values(one?.spec.devices ?? {}).some(({ disk }) => disk?.volume === volume) !== isDetaching,
-    });
+    const patch = { spec: { devices: isDetaching ? { [volume]: null } : buildVolumeDevice(volume) } };
+    return runEdit(
+      run,
+      `storage volume ${line}`,
+      { resource: instances, name: instance, patch },
+      {
+        resource: instances,
+        name: instance,
+        isDone: (one) =>
+          Object.values(one?.spec.devices ?? {}).some(({ disk }) => disk?.volume === volume) !== isDetaching,
+      },
+    );
   },
 });

@@ -13,7 +13,7 @@ export const commit = defineAction({
   weight: 3,
   opening: 1,
   choose(random, model): Commit | undefined {
-    if (model.set === undefined) return undefined;
+    if (model.set === undefined || model.isDeclared) return undefined;
     const change = random.pick([{}, {}, { replicas: random.between(1, 3) }, { release: model.invent('v') }]);
     const isFirst = model.git === undefined;
     model.git ??= 'active';

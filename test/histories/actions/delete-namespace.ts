@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { namespaces } from '../../../src/api/builtin.ts';
 import { images, instances, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
+import { toManifest } from '../history/apply-object.ts';
 import { build, buildVolumeDevice } from '../scene.ts';
 
 /** Creates a namespace with an instance, and deletes it. The objects have its name, because the observer tells them apart by name. */
@@ -40,6 +41,8 @@ export const deleteNamespace = defineAction({
       await sleep(500);
     await run.accessDisks();
     await sleep(afterMs);
+    for (const object of objects.toReversed())
+      await run.manifests?.withdraw(toManifest(object).resource, name);
     if (isDeletedFirst) {
       const command = await run.muster(`delete --force ${name} -n ${name}`);
       recording.losses.push({ resource: instances, name, command, to: 'deleted' });

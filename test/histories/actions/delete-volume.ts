@@ -1,4 +1,5 @@
 import { storageVolumes } from '../../../src/api/generated/resources.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
@@ -11,7 +12,11 @@ export const deleteVolume = defineAction({
   },
   async perform({ volume }, run) {
     const pool = run.observer.get(storageVolumes, volume)?.spec.pool ?? 'local';
-    const command = await run.muster(`storage volume delete ${pool} ${volume}`);
+    const command = await runEdit(run, `storage volume delete ${pool} ${volume}`, {
+      resource: storageVolumes,
+      name: volume,
+      patch: null,
+    });
     run.recording.losses.push({ resource: storageVolumes, name: volume, command, to: 'deleted' });
   },
 });

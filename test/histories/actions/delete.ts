@@ -1,4 +1,5 @@
 import { instances } from '../../../src/api/generated/resources.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { defineAction } from '../history/action.ts';
 
 export const deleteInstance = defineAction({
@@ -12,7 +13,8 @@ export const deleteInstance = defineAction({
   },
   async perform({ instance }, run) {
     const { uid } = run.observer.get(instances, instance)?.metadata ?? {};
-    const command = await run.muster(`delete --force ${instance}`, {
+    const edit = { resource: instances, name: instance, patch: null };
+    const command = await runEdit(run, `delete --force ${instance}`, edit, {
       resource: instances,
       name: instance,
       isDone: (one) => one === undefined || one.metadata.uid !== uid,

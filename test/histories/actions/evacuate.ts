@@ -1,5 +1,6 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
@@ -20,8 +21,15 @@ export const evacuate = defineAction({
     const running = run.observer
       .list(instances)
       .filter(({ status }) => status?.member === member && status.state === 'Running');
-    const { outcome, text } = await run.muster(
+    const { outcome, text } = await runEdit(
+      run,
       `cluster ${isReturning ? 'restore' : 'evacuate'} ${member} --yes`,
+      {
+        resource: kinds.members,
+        name: member,
+        patch: { spec: { evacuated: !isReturning } },
+        isLasting: !isReturning,
+      },
       {
         resource: kinds.members,
         name: member,
@@ -39,7 +47,8 @@ export const evacuate = defineAction({
         spec?.devices?.['granted'] === undefined
       );
     });
-    if (outcome === 'succeeded' && !isReturning && left !== undefined)
+    // A commit does not wait for the evacuation.
+    if (outcome === 'succeeded' && text.startsWith('muster') && !isReturning && left !== undefined)
       run.report(4, 'left behind', `"${text}" succeeded, but has stopped ${left.metadata.name} in place`);
   },
 });

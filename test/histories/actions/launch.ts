@@ -1,5 +1,6 @@
 import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
+import { build } from '../scene.ts';
 
 export const launch = defineAction({
   weight: 2,
@@ -9,10 +10,17 @@ export const launch = defineAction({
     model.instances.add(instance);
     return { instance };
   },
-  perform: ({ instance }, run) =>
-    run.muster(`launch busybox ${instance}`, {
+  async perform({ instance }, run) {
+    const { outcome } = await run.muster(`launch busybox ${instance}`, {
       resource: instances,
       name: instance,
       isDone: (one) => one?.status?.state === 'Running',
-    }),
+    });
+    if (
+      outcome === 'succeeded' &&
+      run.manifests !== undefined &&
+      run.observer.get(instances, instance) !== undefined
+    )
+      await run.apply([build('Instance', instance, { image: 'busybox' })]);
+  },
 });

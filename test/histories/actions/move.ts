@@ -17,6 +17,6 @@ export const move = defineAction({
       isDone: (one) => one?.status?.member === member,
       isRequested: (one) => one?.spec.placement?.member === member,
     });
-    if (!staysPinned) await run.patch(instances, instance, { spec: { placement: null } });
+    if (!staysPinned) await run.patchLive(instances, instance, { spec: { placement: null } });
   },
 });

@@ -1,4 +1,5 @@
 import { instances } from '../../../src/api/generated/resources.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { defineAction } from '../history/action.ts';
 
 export const stopAndStart = defineAction({
@@ -6,10 +7,15 @@ export const stopAndStart = defineAction({
   choose: (random, model) => model.pickInstance(random),
   async perform({ instance }, run) {
     for (const verb of ['stop', 'start'])
-      await run.muster(`${verb} ${instance}`, {
-        resource: instances,
-        name: instance,
-        isDone: (one) => (one?.status?.pid !== undefined) === (verb === 'start'),
-      });
+      await runEdit(
+        run,
+        `${verb} ${instance}`,
+        { resource: instances, name: instance, patch: { spec: { running: verb === 'start' } } },
+        {
+          resource: instances,
+          name: instance,
+          isDone: (one) => (one?.status?.pid !== undefined) === (verb === 'start'),
+        },
+      );
   },
 });

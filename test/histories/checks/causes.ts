@@ -82,6 +82,12 @@ export const causes: readonly Cause[] = [
       facts.hasLostCluster ||
       observer.listChanges(kinds.instances).some(({ after }) => after?.status?.healed?.disk === 'Standby'),
   },
+  // gitops.md: a declared snapshot comes back after its expiry, without content.
+  {
+    says: /^Snapshot CreatedExpired/,
+    isTrue: ({ observer, object }) =>
+      Date.parse(observer.get(kinds.snapshots, object.metadata.name)?.spec.expiresAt ?? '') < Date.now(),
+  },
   {
     says: /^(Instance RootDiskGone|StorageVolume Gone)/,
     isTrue: ({ observer, object, facts }) => wasDeleted(observer, object) || facts.awaitsRestore,

@@ -4,7 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { backUp } from '../actions/back-up.ts';
+import { checkManifests } from '../checks/check-manifests.ts';
 import { defineAction } from '../history/action.ts';
+import type { Run } from '../history/run.ts';
 import { members } from '../world.ts';
 
 const blocking = /^(NotAllowed|StorageVolumeNotFound|VolumeNotReady)$/;
@@ -37,6 +39,7 @@ export const loseCluster = defineAction({
     run.say(
       `musterd cluster restore ${place} --id ${backup.id} --name n1 # on a new host, after all are lost; then join n2 and n3`,
     );
+    for (const declaration of run.manifests?.list() ?? []) declaration.forgetApplies(backup.startMs);
     await world.replaceCluster(backup.id);
     const isOnline = (name: string): boolean =>
       isTrue(run.observer.get(kinds.members, name)?.status, 'Online');
@@ -57,6 +60,18 @@ export const loseCluster = defineAction({
       recording.unfinishedRestore = `backup restore ${place} --id ${backup.id}`;
     else if (outcome !== 'succeeded')
       run.report(5, 'restore', `the complete backup ${backup.id} does not restore: ${output.trim()}`);
-    await run.muster('backup resume nightly');
+    await resume(run);
   },
 });
+
+/** A restored store has its schedules and repositories suspended, whatever the manifests say. */
+async function resume(run: Run): Promise<void> {
+  await checkManifests(run, 'all');
+  const repository = run.observer.get(kinds.gitRepositories, 'shop');
+  if (repository !== undefined && repository.spec.suspend !== true)
+    run.report(9, 'not suspended', 'the restored cluster applies its stored commit');
+  await run.muster('backup resume nightly', undefined, (command) =>
+    run.manifests?.find(kinds.backupSchedules, 'nightly').noteEdit(command),
+  );
+  if (repository !== undefined) await run.muster('git resume shop');
+}

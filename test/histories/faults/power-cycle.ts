@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { instances } from '../../../src/api/generated/resources.ts';
+import { clusters, instances } from '../../../src/api/generated/resources.ts';
+import { checkManifests } from '../checks/check-manifests.ts';
 import { defineAction } from '../history/action.ts';
+import type { Run } from '../history/run.ts';
 import { members } from '../world.ts';
 
 /** Longer than healing takes. */
@@ -19,6 +21,7 @@ export const powerCycle = defineAction({
     await sleep(15_000);
     if (run.ending.signal.aborted) return;
     if (isPlanned) {
+      await declareShutdown(run);
       const { outcome, output } = await run.muster('cluster shutdown --yes');
       if (outcome !== 'succeeded') run.report(4, 'shutdown', `the shutdown has failed: ${output.trim()}`);
     }
@@ -45,5 +48,20 @@ export const powerCycle = defineAction({
       );
     if (healed !== undefined)
       run.report(4, 'cold start', `${healed.name} was healed while ${late} was starting`);
+    const { manifests } = run;
+    if (!isPlanned || manifests === undefined) return;
+    await run.waitUntil(() => observer.get(clusters, 'cluster')?.spec?.shutdown === undefined, 60);
+    await checkManifests(run, 'changed');
+    await manifests.applyAll();
+    // Otherwise a store that is restored from an earlier backup would take it for a new request.
+    await run.insist(() => manifests.patch(clusters, 'cluster', { spec: { shutdown: null } }));
   },
 });
+
+/** In a declared history, the manifest requests the shutdown, and the command only follows it. */
+async function declareShutdown(run: Run): Promise<void> {
+  if (run.manifests === undefined) return;
+  const request = `at-${Math.round(performance.now())}`;
+  await run.patch(clusters, 'cluster', { spec: { shutdown: { request } } });
+  await run.waitUntil(() => run.observer.get(clusters, 'cluster')?.status?.shutdown?.request === request, 30);
+}

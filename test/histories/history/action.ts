@@ -17,6 +17,8 @@ export interface Action<Args = never> {
   readonly isAlways?: true;
   /** It shapes the cluster: it is the first step for one in so many seeds, and occurs nowhere else. */
   readonly firstInOneOf?: number;
+  /** It occurs only in declared histories. */
+  readonly needsManifests?: true;
   /** The share of the histories that end with it. */
   readonly closing?: number;
   /** The next step waits for it. */

@@ -6,16 +6,26 @@ import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
 const resources = Object.values({ ...builtin, ...kinds }) as Resource<KubernetesObject>[];
 
-/** Does what `kubectl apply --server-side --force-conflicts` does. */
-export async function applyObject(
-  api: ClusterApi,
-  given: object,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<void> {
+export interface Manifest {
+  readonly resource: Resource<KubernetesObject>;
+  readonly object: KubernetesObject;
+}
+
+/** Finds the object's kind, and gives it the namespace if that kind has one. */
+export function toManifest(given: object, namespace = 'default'): Manifest {
   const object = given as KubernetesObject;
   const resource = resources.find(({ kind }) => kind === object.kind);
   if (resource === undefined) throw new Error(`there is no kind ${object.kind}`);
   const metadata = { ...object.metadata, ...(resource.namespaced && { namespace }) };
-  await api.apply(resource, { ...object, metadata }, { fieldManager: 'kubectl', isForced: true }, signal);
+  return { resource, object: { ...object, metadata } };
+}
+
+/** Does what `kubectl apply --server-side --force-conflicts` does. */
+export function applyObject(
+  api: ClusterApi,
+  { resource, object }: Manifest,
+  signal: AbortSignal,
+  isDryRun = false,
+): Promise<KubernetesObject> {
+  return api.apply(resource, object, { fieldManager: 'kubectl', isForced: true, isDryRun }, signal);
 }

@@ -6,6 +6,8 @@ import { grant } from '../actions/grant.ts';
 import { checkCaptures } from '../checks/check-captures.ts';
 import { checkCauses } from '../checks/check-causes.ts';
 import { checkLeftovers } from '../checks/check-leftovers.ts';
+import { checkManifests } from '../checks/check-manifests.ts';
+import { runEdit } from '../declared/run-edit.ts';
 import { listPoolEntries, readRecords, readAllRecords } from '../record/read-pools.ts';
 import type { Run } from './run.ts';
 
@@ -19,12 +21,16 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
     run.killCommands();
     await steps;
     await run.accessDisks(false);
+    await checkManifests(run, 'all');
+    await run.manifests?.applyAll();
     await repair(run);
+    await run.manifests?.applyAll();
   }
   const isAtRest = recording.violations.length === 0 && (await converge(run, true));
   run.killCommands();
   for (const message of checkCaptures(world, recording.backups)) run.report(8, 'torn copy', message);
   if (!isAtRest) return;
+  await checkManifests(run, 'all');
   await run.accessDisks(false);
   readInPools(run);
   recording.remaining = readAllRecords(world);
@@ -71,9 +77,18 @@ async function repair(run: Run): Promise<void> {
     await grant.perform({ instance: undefined, isGranted: true }, run);
   for (const { metadata, spec } of observer.list(kinds.members))
     if (spec.evacuated === true)
-      await run.muster(`cluster restore ${metadata.name} --yes --no-wait --ignore-budgets`);
+      await runEdit(run, `cluster restore ${metadata.name} --yes --no-wait --ignore-budgets`, {
+        resource: kinds.members,
+        name: metadata.name,
+        patch: { spec: { evacuated: false, evacuation: { ignoreBudgets: true } } },
+      });
   for (const { metadata, spec } of observer.list(kinds.instances))
-    if (spec.running === false) await run.muster(`start ${metadata.name} --no-wait`);
+    if (spec.running === false)
+      await runEdit(run, `start ${metadata.name} --no-wait`, {
+        resource: kinds.instances,
+        name: metadata.name,
+        patch: { spec: { running: true } },
+      });
   for (const { metadata, status } of observer.list(kinds.members))
     for (const { id } of [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])])
       await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);

@@ -10,13 +10,18 @@ const maxInPause = 8;
 
 /** The seed also decides which actions exist at all: a few that meet often find more than all of them together. */
 export function generateHistory(all: Actions, seed: number, length = 60): History {
-  const actions = new Map([...all].filter(([, { firstInOneOf }]) => firstInOneOf === undefined));
   const random = createRandom(seed).fork('history');
   const model = new Model();
   const steps: Step[] = [];
   for (const [name, action] of all)
     if (action.firstInOneOf !== undefined && (seed + 1) % action.firstInOneOf === 0)
       steps.push({ afterMs: 0, action: name, args: action.choose(random, model), isAwaited: true });
+  const actions = new Map(
+    [...all].filter(
+      ([, { firstInOneOf, needsManifests }]) =>
+        firstInOneOf === undefined && (needsManifests === undefined || model.isDeclared),
+    ),
+  );
   for (const [name, action] of actions)
     for (let left = random.between(0, action.opening ?? 0); left > 0; left -= 1) {
       const args = action.choose(random, model);

@@ -16,6 +16,8 @@ export class Model {
   /** The instance that an action has named last. */
   focus = '';
   set: SetShape | undefined;
+  /** All objects are in manifests. */
+  isDeclared = false;
   git: 'active' | 'suspended' | undefined;
   /** The time of the step, and the end of the last outage of a member. */
   nowMs = 0;

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { checkManifests } from '../checks/check-manifests.ts';
 import { checkRecording } from '../checks/check-recording.ts';
 import { listReached } from '../record/coverage.ts';
 import type { Violation } from '../record/recording.ts';
@@ -32,6 +33,7 @@ export async function runHistory(world: World, actions: Actions, history: Histor
     const step = { action: name, startMs: performance.now(), endMs: Infinity };
     recording.steps.push(step);
     running.push(action.perform(args, run).finally(() => (step.endMs = performance.now())));
+    void running.at(-1)?.then(() => checkManifests(run, 'changed'));
     if (isAwaited === true || action.isExclusive === true) await running.at(-1);
   }
   await finishRun(run, Promise.all(running));

@@ -3,17 +3,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../../src/api/api-error.ts';
 import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import type { Resource } from '../../../src/api/resource.ts';
+import type { ObjectName, Resource } from '../../../src/api/resource.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { predictLoss } from '../checks/check-prediction.ts';
+import type { Manifests } from '../declared/manifests.ts';
 import type { Observer } from '../record/observer.ts';
 import { Recording, type Command, type Promised } from '../record/recording.ts';
 import type { Mount, World } from '../world.ts';
-import { applyObject } from './apply-object.ts';
+import { applyObject, toManifest } from './apply-object.ts';
 
 /** What `muster` prints when the API or the command itself has turned a request down, as opposed to a failure of the work. */
-const refusal = /^muster: .*(is forbidden|is invalid|not found|already exists|is running|does not contain)/m;
+const refusal =
+  /^muster: .*(is forbidden|is invalid|not found|already exists|is running|does not contain|would undo this)/m;
+
+/** Whether the API has refused a command because Git would undo it. */
+export function isRefusedForGit({ outcome, output }: Command): boolean {
+  return outcome === 'refused' && output.includes('would undo this');
+}
 
 /** One execution of a history: what its actions can do, and what they have recorded. */
 export class Run {
@@ -24,6 +31,8 @@ export class Run {
   readonly script: { readonly atMs: number; readonly text: string; readonly command?: Command }[] = [];
   /** Aborts when the faults must end. */
   readonly ending = new AbortController();
+  /** Present in a declared history. */
+  manifests: Manifests | undefined;
   #commands = new AbortController();
   #serial = 0;
   readonly #busy = new Set<string>();
@@ -32,6 +41,11 @@ export class Run {
     this.world = world;
     this.observer = world.observer;
     this.recording = new Recording(world.observer);
+  }
+
+  /** Aborts when the commands are killed. */
+  get signal(): AbortSignal {
+    return this.#commands.signal;
   }
 
   say(text: string): void {
@@ -52,13 +66,28 @@ export class Run {
     while (this.recording.faults.some(({ endMs }) => endMs === Infinity)) await sleep(100);
   }
 
+  /** Returns when the condition holds, or after that time. */
+  async waitUntil(holds: () => boolean, seconds: number): Promise<void> {
+    for (let left = seconds * 2; left > 0 && !holds(); left -= 1) await sleep(500);
+  }
+
+  /** Repeats a command that must not be lost in an outage. */
+  async insist(send: () => Promise<Command>): Promise<void> {
+    for (let left = 30; left > 0 && (await send()).outcome !== 'succeeded'; left -= 1) await sleep(5_000);
+  }
+
   killCommands(): void {
     this.#commands.abort();
     this.#commands = new AbortController();
   }
 
-  muster<T extends KubernetesObject>(line: string, promised?: Promised<T>): Promise<Command> {
-    return this.#command(`muster ${line}`, promised, async (signal) => {
+  muster<T extends KubernetesObject>(
+    line: string,
+    promised?: Promised<T>,
+    onBegin?: (command: Command) => unknown,
+  ): Promise<Command> {
+    return this.command(`muster ${line}`, promised, async (signal, command) => {
+      onBegin?.(command);
       const { code, output } = await this.world.muster(line.split(' '), signal);
       return {
         output,
@@ -67,7 +96,15 @@ export class Run {
     });
   }
 
-  apply(objects: readonly object[], namespace = 'default'): Promise<Command> {
+  /** In a declared history, it edits the manifests one by one, and returns the last edit. */
+  async apply(objects: readonly object[], namespace = 'default'): Promise<Command> {
+    let edit: Command | undefined;
+    if (this.manifests !== undefined)
+      for (const object of objects) edit = await this.manifests.put(toManifest(object, namespace));
+    return edit ?? this.#applyOnce(objects, namespace);
+  }
+
+  #applyOnce(objects: readonly object[], namespace: string): Promise<Command> {
     const list = JSON.stringify(
       objects.length === 1 ? objects[0] : { apiVersion: 'v1', kind: 'List', items: objects },
     );
@@ -75,19 +112,18 @@ export class Run {
       `apply --server-side --force-conflicts -n ${namespace} -f - <<<'${list}'`,
       undefined,
       async (api, signal) => {
-        for (const object of objects) await applyObject(api, object, namespace, signal);
+        for (const object of objects) await applyObject(api, toManifest(object, namespace), signal);
       },
     );
   }
 
-  /** For a kind without a namespace. */
   remove(resource: Resource<KubernetesObject>, name: string): Promise<Command> {
     return this.#kubectl(`delete ${resource.plural} ${name} --wait=false`, undefined, (api, signal) =>
-      api.delete(resource, { name }, {}, signal),
+      api.delete(resource, placeOf(resource, name), {}, signal),
     );
   }
 
-  /** `isPatched` tells whether an object has the patch. */
+  /** Patches the object, or its manifest if it has one. `isPatched` tells whether an object has the patch. */
   patch<T extends KubernetesObject>(
     resource: Resource<T>,
     name: string,
@@ -96,7 +132,18 @@ export class Run {
   ): Promise<Command> {
     const isDone = (object: T | undefined): boolean => object !== undefined && (isPatched?.(object) ?? true);
     const promised = isPatched && { resource, name, isDone, isRequested: isDone };
-    const place = resource.namespaced ? { name, namespace: 'default' } : { name };
+    return this.manifests?.find(resource, name).manifest === undefined
+      ? this.patchLive(resource, name, patch, promised)
+      : this.manifests.patch(resource, name, patch, promised as Promised | undefined);
+  }
+
+  patchLive<T extends KubernetesObject>(
+    resource: Resource<T>,
+    name: string,
+    patch: object,
+    promised?: Promised<T>,
+  ): Promise<Command> {
+    const place = placeOf(resource, name);
     return this.#kubectl(
       `patch ${resource.plural} ${name} --type=merge -p '${JSON.stringify(patch)}'`,
       promised,
@@ -174,7 +221,7 @@ export class Run {
     promised: Promised<T> | undefined,
     send: (api: ClusterApi, signal: AbortSignal) => Promise<unknown>,
   ): Promise<Command> {
-    return this.#command(`kubectl ${line}`, promised, (signal) =>
+    return this.command(`kubectl ${line}`, promised, (signal) =>
       this.world
         .withApi((api) => send(api, signal))
         .then(
@@ -189,10 +236,11 @@ export class Run {
     );
   }
 
-  async #command<T extends KubernetesObject>(
+  /** Records what `execute` does as a user's command. */
+  async command<T extends KubernetesObject>(
     text: string,
     promised: Promised<T> | undefined,
-    execute: (signal: AbortSignal) => Promise<Pick<Command, 'outcome' | 'output'>>,
+    execute: (signal: AbortSignal, command: Command) => Promise<Pick<Command, 'outcome' | 'output'>>,
   ): Promise<Command> {
     const command: Command = {
       text,
@@ -205,8 +253,12 @@ export class Run {
     this.script.push({ atMs: command.startMs, text, command });
     if (promised !== undefined)
       this.recording.promises.push({ command, promised: promised as unknown as Promised });
-    return Object.assign(command, await execute(this.#commands.signal), { endMs: performance.now() });
+    return Object.assign(command, await execute(this.signal, command), { endMs: performance.now() });
   }
+}
+
+function placeOf({ namespaced }: Resource<KubernetesObject>, name: string): ObjectName {
+  return namespaced ? { name, namespace: 'default' } : { name };
 }
 
 function nameMount({ instance, path }: Mount): string {

@@ -1,5 +1,6 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { TrashItemSpec } from '../../../src/api/generated/trash-item.ts';
+import { isRefusedForGit } from '../history/run.ts';
 import { overlap, type Recording } from './recording.ts';
 
 /** A run of many histories that never reaches one of these proves too little. */
@@ -22,6 +23,14 @@ const required = [
     'Stray',
     'Swapped',
   ].map((reason) => `trash ${reason}`),
+  ...['client-side', 'git', 'server-side'].map((tool) => `declared ${tool}`),
+  ...['Operation', 'Snapshot'].map((kind) => `expired ${kind}`),
+  ...['BackupSchedule', 'Cluster', 'Instance', 'Member', 'Namespace', 'NetworkForward'].map(
+    (kind) => `overruled ${kind}`,
+  ),
+  'skipped object',
+  'refused command',
+  'upgraded member',
   'cluster restored',
   'stray',
   'predicted healing',
@@ -37,6 +46,8 @@ export function listReached({
   steps,
   disasters,
   checkedPredictions,
+  commands,
+  reached,
 }: Recording): readonly string[] {
   const phases = [
     ...observer.listChanges(kinds.instances).flatMap(({ after }) => {
@@ -55,6 +66,8 @@ export function listReached({
       .listChanges(kinds.trashItems)
       .map(({ after }) => after && `trash ${isPruned(after.spec) ? 'Pruned' : after.spec.reason}`),
     checkedPredictions > 0 ? 'predicted healing' : undefined,
+    commands.some(isRefusedForGit) ? 'refused command' : undefined,
+    ...reached,
     ...disasters.map(() => 'cluster restored'),
   ];
   const pairs = steps.flatMap((one, index) =>

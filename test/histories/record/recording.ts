@@ -32,6 +32,14 @@ export interface Promised<T extends KubernetesObject = KubernetesObject> {
   readonly isRequested?: (object: T | undefined) => boolean;
 }
 
+/** A command whose effect no apply may undo: a merge patch of the object, or its absence. */
+interface Lasting {
+  readonly command: Command;
+  readonly resource: Resource<KubernetesObject>;
+  readonly name: string;
+  readonly patch: object | null;
+}
+
 /** A guest's access to the log of one disk. */
 export interface Access extends Span {
   /** That of the instance or volume. */
@@ -90,6 +98,9 @@ export class Recording {
   readonly steps: (Span & { readonly action: string })[] = [];
   readonly commands: Command[] = [];
   readonly promises: { readonly command: Command; readonly promised: Promised }[] = [];
+  readonly lasting: Lasting[] = [];
+  /** The phases that only an action or a check can see. */
+  readonly reached = new Set<string>();
   readonly accesses: Access[] = [];
   readonly losses: Loss[] = [];
   readonly copies: Copy[] = [];

@@ -31,6 +31,15 @@ const filling = new Set<StorageStep['action']>([
   'restoreSnapshot',
 ]);
 
+/** An update takes no time, and so does a reboot, if the host of the simulation happens to need one. */
+const packages: NonNullable<Host['packages']> = {
+  isPackagedService: () => Promise.resolve(true),
+  readBootId: () => Promise.resolve(`${performance.now()}`),
+  observeUpdate: () => Promise.resolve({ state: 'Succeeded' }),
+  beginUpdate: () => Promise.resolve(),
+  reboot: () => Promise.resolve(),
+};
+
 /** What a host keeps without musterd: instances, their guard and network rules. It adds delays and faults to the simulated drivers. */
 export class Kernel {
   readonly state: SimHost = { instances: new Map(), networks: new Map(), nextPid: 1_000 };
@@ -107,6 +116,7 @@ export class Kernel {
       networks: { bridge: this.#wrapNetwork(host.networks.bridge) },
       instances: this.#wrapInstances(daemon),
       guard: this.#boot.guard,
+      packages,
     };
   }
 

@@ -16,6 +16,7 @@ import { planRecoveryEpoch } from '../../../src/consensus/recovery/recovery-epoc
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
 import { authorityFiles } from '../../../src/daemon/backup/backup-route.ts';
+import { recordOfflineDecisions } from '../../../src/daemon/commands/cluster/record-offline-decisions.ts';
 import { rewriteRestoredMembers } from '../../../src/daemon/commands/cluster/rewrite-restored-members.ts';
 import { resetRestoredObjects } from '../../../src/daemon/commands/cluster/reset-restored-objects.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
@@ -223,8 +224,10 @@ export class SimWorld implements World {
     const revision = this.raft.committed.revision + 1;
     for (const operation of [
       ...epoch.operations,
-      ...rewriteRestoredMembers(entries, self, nowMs),
-      ...resetRestoredObjects(entries, backup.label, nowMs),
+      ...recordOfflineDecisions({ get: (key) => stored.get(key), logger: this.#logger }, [
+        ...rewriteRestoredMembers(entries, self, nowMs),
+        ...resetRestoredObjects(entries, backup.label, nowMs),
+      ]),
     ])
       if (operation.kind === 'delete') stored.delete(operation.key);
       else stored.set(operation.key, { ...operation, revision });

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { unlistedWrites } from '../../../src/apiserver/declared/report-unlisted-writes.ts';
 import { silentLogger, type Logger } from '../../../src/base/logger.ts';
 import { packTexts } from '../../../src/base/tar/plain-files.ts';
 import type { StoredEntry } from '../../../src/consensus/store/store.ts';
@@ -37,6 +38,9 @@ export class Simulation {
 
   constructor() {
     process.on('exit', () => rmSync(this.#root, { recursive: true, force: true }));
+    unlistedWrites.subscribe((write) =>
+      this.#world?.harm(9, `crds/writes/writes.yaml does not list this write: ${String(write)}`),
+    );
     // Either would end a real musterd.
     for (const name of ['uncaughtException', 'unhandledRejection'])
       process.on(name, (error: Error) => {

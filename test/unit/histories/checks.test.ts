@@ -50,6 +50,13 @@ class Story {
     return this;
   }
 
+  /** The last command must have its effect for good. */
+  lasting(patch: object): this {
+    const command = this.recording.commands.at(-1) ?? assert.fail('there is no command');
+    this.recording.lasting.push({ command, resource: instances, name: 'a', patch });
+    return this;
+  }
+
   probe(isReached: boolean): this {
     this.recording.probes.push({
       atMs: this.#span().startMs,
@@ -95,6 +102,23 @@ describe('histories: the checker', () => {
       'a restore that loses more',
       new Story().write('1').write('2', '1').command('succeeded', snapshot).write('3'),
       ['lost write'],
+    ],
+    [
+      'an effect that lasts',
+      new Story()
+        .set({ member: 'n2' })
+        .command('succeeded', 'empty')
+        .lasting({ status: { member: 'n2' } }),
+      [],
+    ],
+    [
+      'an effect that is undone',
+      new Story()
+        .set({ member: 'n2' })
+        .command('succeeded', 'empty')
+        .lasting({ status: { member: 'n2' } })
+        .set({}),
+      ['undone'],
     ],
     ['a deletion', new Story().write('1').command('succeeded', 'deleted').set(undefined), []],
     ['a deletion that nobody requested', new Story().write('1').set(undefined), ['deleted disk']],
