@@ -20,7 +20,7 @@ export function buildRemovalRulesModule(kinds: readonly KindDefinition[]): strin
   });
   return [
     '// generated from crds/; do not edit',
-    "import type { RemovalRule } from '../removal-rule.ts';\n",
+    "import type { RemovalRule } from '../removal/removal-rule.ts';\n",
     'export const removalRules: Readonly<Record<string, RemovalRule>> = {',
     ...entries,
     '};\n',

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from '../api/meta.ts';
 import { inUseFinalizer } from '../api/names.ts';
-import { findRemovalRule } from '../api/removal-rule.ts';
+import { findRemovalRule } from '../api/removal/find-removal-rule.ts';
 import { asObject, valueAt } from '../base/json-object.ts';
 
 /** Explains that a declared object waits for its deletion, and how to get it back. A deletion cannot be withdrawn. */

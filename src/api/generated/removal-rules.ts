@@ -1,5 +1,5 @@
 // generated from crds/; do not edit
-import type { RemovalRule } from '../removal-rule.ts';
+import type { RemovalRule } from '../removal/removal-rule.ts';
 
 export const removalRules: Readonly<Record<string, RemovalRule>> = {
   BackupRestore: {"holds":"request","loss":"the record that it was carried out"},

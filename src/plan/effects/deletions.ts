@@ -10,7 +10,7 @@ import {
 } from '../../api/generated/resources.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { KubernetesObject, OwnerReference } from '../../api/meta.ts';
-import { findRemovalRule } from '../../api/removal-rule.ts';
+import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import type { Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findOwnerState } from '../../apiserver/builtin-controllers/garbage-collector.ts';

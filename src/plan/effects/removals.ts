@@ -3,7 +3,7 @@ import { namespaces } from '../../api/builtin.ts';
 import { replicators, storageVolumes } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { inUseFinalizer } from '../../api/names.ts';
-import { findRemovalRule } from '../../api/removal-rule.ts';
+import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import { keyOfObject } from '../../manifests/object-ref.ts';
 import { hasFinalizer, isDeleting } from '../../reconcilers/finalizers.ts';
 import { describeLoss } from '../prune/describe-loss.ts';

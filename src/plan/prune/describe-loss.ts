@@ -2,7 +2,7 @@ import { configMaps, secrets, type Secret } from '../../api/builtin.ts';
 import { networks } from '../../api/generated/resources.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { findRemovalRule } from '../../api/removal-rule.ts';
+import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import { gitFieldManager } from '../../manifests/git/find-drift.ts';
 import { hasDisplacedSubnet } from '../../reconcilers/network/allocation.ts';

@@ -3,7 +3,7 @@ import { images, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import type { Effect } from '../../api/plan.ts';
-import { findRemovalRule } from '../../api/removal-rule.ts';
+import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import { viewStore, type StoreView } from '../../apiserver/admission/store-view.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { formatRef, keyOfObject, refOf, type ObjectRef } from '../../manifests/object-ref.ts';

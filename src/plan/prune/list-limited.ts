@@ -3,7 +3,7 @@ import type { DisruptionBudget, FenceDevice, NetworkACL } from '../../api/genera
 import * as kinds from '../../api/generated/resources.ts';
 import { matchesSelector } from '../../api/label-selector.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { findRemovalRule } from '../../api/removal-rule.ts';
+import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 
 type Selector = Parameters<typeof matchesSelector>[0];

@@ -8,7 +8,7 @@ import { roleBindings } from '../../../src/api/builtin.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import * as ours from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { findRemovalRule } from '../../../src/api/removal-rule.ts';
+import { findRemovalRule } from '../../../src/api/removal/find-removal-rule.ts';
 import { builtInKinds } from '../../../src/apiserver/schema/builtin/built-in-kinds.ts';
 import { describeRef, refOf } from '../../../src/manifests/object-ref.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
