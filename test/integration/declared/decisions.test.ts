@@ -130,6 +130,15 @@ describe("the API server: manifests and Muster's decisions", function () {
         await apply(manifest);
       });
 
+      it('keeps a second evacuation that begins before the manifest is applied again', async () => {
+        const manifest = build(members, { spec: { address: `192.0.2.${count}:8443`, evacuated: false } });
+        await apply(manifest);
+        for (const evacuated of [true, null, true])
+          await write(controller, members, manifest, { spec: { evacuated } });
+        await apply(manifest);
+        assert.equal((await read(members, manifest)).spec.evacuated, true);
+      });
+
       it('keeps the references that two renames have changed in a list', async () => {
         const manifest = build(instances, { spec: { image: 'a', boot: { after: ['cache', 'db'] } } });
         await apply(manifest);

@@ -8,6 +8,8 @@ import {
   prepareDeclaredUpdate,
   type PreparedUpdate,
 } from '../../declared/declared-writes.ts';
+import { returnSettledFields } from '../../declared/return-settled-fields.ts';
+import { typeOfObject } from '../../managed-fields/typed/field-type.ts';
 import { typesOfKind } from '../../managed-fields/field-types.ts';
 import { managedFieldsOf } from '../../managed-fields/managed-fields-of.ts';
 import { type FieldTrackingMode, updateManagedFields } from '../../managed-fields/track-write.ts';
@@ -75,13 +77,14 @@ export async function replaceObject(
   const { conditions, companions, ...accepted } = admitWrite({ operation: 'update', ...admission }, deps);
   const admitted = finishDeclaredUpdate(deps, context, declared, { stored, object: accepted.object });
   const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
-  const object = updateManagedFields(tracking, {
+  const tracked = updateManagedFields(tracking, {
     stored,
     object: admitted,
     isChanged,
     time: formatTimestamp(deps.clock.now()),
     findType: typesOfKind(deps.registry, kind),
   });
+  const object = returnSettledFields(tracked, declared.records, typeOfObject(kind.served.schema));
   if (!isChanged && managedFieldsOf(object) === managedFieldsOf(stored)) {
     await requireCurrentRevision(deps.store, entry, () => conflict(kind, place.name), exchange.signal);
     exchange.log.listChangedFields = () => [];
