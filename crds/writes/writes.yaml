@@ -275,4 +275,4 @@ recreated:
   - when: its owner, its namespace or its CRD is deleted
     kinds: ['*']
   - when: its controller no longer needs it
-    kinds: [Image, MaintenanceReview, NetworkPort, Profile, RestorePoint, Secret, Transfer, TrashItem]
+    kinds: [Image, NetworkPort, Profile, RestorePoint, Secret, Transfer, TrashItem]

@@ -9,6 +9,7 @@ import {
 } from '../api/generated/resources.ts';
 import { findOwningSet } from '../api/instance/instance-set.ts';
 import { instanceSetLabel } from '../api/instance/set-marks.ts';
+import { readReplicaState } from '../api/link/replica.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyInNamespaceOf, keyOf, type Resource } from '../api/resource.ts';
 import { replicasStep, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
@@ -21,6 +22,7 @@ import { commitDraft } from './commit-draft.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { keyOfSet } from './views/indexes.ts';
 import type { ClusterView } from './views/cluster-view.ts';
+import { enqueueOnChange } from './views/wakers.ts';
 
 type Writer = Pick<ClusterApi, 'create' | 'delete' | 'get' | 'mergePatch'>;
 
@@ -38,6 +40,8 @@ export function createInstanceSetController(
   const depsFor = (set: InstanceSet): ReplicasDeps => ({
     listOwned: () =>
       indexes.instancesBySet.of(keyOf(set)).filter((one) => findOwningSet(one)?.uid === set.metadata.uid),
+    isStandby: () =>
+      readReplicaState(informers.namespaces.get(set.metadata.namespace ?? '')).mode === 'standby',
     listOrphans: () => indexes.orphansBySet.of(keyOf(set)),
     async isCurrent(signal) {
       const { uid, generation, deletionTimestamp } =
@@ -89,6 +93,10 @@ export function createInstanceSetController(
                 .map(keyOf)
             : [],
         ),
+        enqueueOnChange(informers.namespaces, informers.instanceSets, clock, {
+          when: ({ before, after }) => readReplicaState(before).mode !== readReplicaState(after).mode,
+          concerns: ({ metadata }, { key }) => metadata.namespace === key,
+        }),
         on(informers.snapshots, (one) => keyInLabel(one, rolloutSnapshotLabel)),
         on(informers.operations, (one) => keyInLabel(one, instanceSetLabel)),
       ],

@@ -1,4 +1,5 @@
 // The labels and annotations of InstanceSets. The web page cannot import them from `instance-set.ts`, which needs Node.
+import type { LabelsAndAnnotations } from '../copy-labels-and-annotations.ts';
 
 /** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
 export const instanceSetLabel = 'muster.dev/instance-set';
@@ -10,3 +11,16 @@ export const restartedAnnotation = 'muster.dev/restarted-at';
  * removed.
  */
 export const retryAnnotation = 'muster.dev/retry-rollout';
+
+/** Returns the marks by which a set adopts an instance as it is, without a replacement or a restart. */
+export function pickSetMarks({
+  labels = {},
+  annotations = {},
+}: LabelsAndAnnotations): Required<LabelsAndAnnotations> {
+  const pick = (marks: Readonly<Record<string, string>>, ...keys: readonly string[]) =>
+    Object.fromEntries(Object.entries(marks).filter(([key]) => keys.includes(key)));
+  return {
+    labels: pick(labels, instanceSetLabel, templateHashLabel),
+    annotations: pick(annotations, restartedAnnotation),
+  };
+}

@@ -378,7 +378,7 @@ instance-set:
   copy: drop
   restore: sameName
   meaning: >-
-    The InstanceSet that created it, or adopts it.
+    The InstanceSet that created it, or adopts it. Replication carries it.
 
 join-token:
   part: label

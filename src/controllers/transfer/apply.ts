@@ -3,6 +3,7 @@ import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { buildIdentityAnnotation } from '../../api/identity.ts';
+import { pickSetMarks } from '../../api/instance/set-marks.ts';
 import {
   finalReplicaAnnotation,
   replicaOfAnnotation,
@@ -78,6 +79,8 @@ async function describeCopy(
 ): Promise<InstanceOrVolume> {
   const { spec, status, run, target } = context;
   const { labels, annotations } = copyLabelsAndAnnotations(original.metadata);
+  // The standby may have the same InstanceSet, which adopts the replicas after a promotion.
+  const ofSet = pickSetMarks(spec.mode === 'Replicate' ? original.metadata : {});
   const replica = {
     [standbySinceAnnotation]: status.targetSince,
     [replicatedAtAnnotation]: status.passAt,
@@ -85,10 +88,11 @@ async function describeCopy(
   } as Record<string, string>; // undefined values remove the annotation
   const metadata = {
     ...existing.metadata,
-    labels: { ...existing.metadata.labels, ...labels },
+    labels: { ...existing.metadata.labels, ...labels, ...ofSet.labels },
     annotations: {
       ...existing.metadata.annotations,
       ...annotations,
+      ...ofSet.annotations,
       ...(spec.mode === 'Move'
         ? buildIdentityAnnotation(existing.metadata.name, original.metadata)
         : { [replicaOfAnnotation]: pair.original.uid }),

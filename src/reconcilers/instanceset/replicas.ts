@@ -6,10 +6,13 @@ import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
 import { planStep, type SetStep } from './plan-step.ts';
+import { withoutTimes } from './rollout-record.ts';
 import { waitingOutcome, type NamespaceObjects, type RolloutWrite } from './rollout-step.ts';
 
 export interface ReplicasDeps extends NamespaceObjects {
   readonly nowMs: () => number;
+  /** Whether the set's namespace is a standby. */
+  readonly isStandby: () => boolean;
   /** The instances that have the set's label and no owning set. */
   readonly listOrphans: () => readonly Instance[];
   /** Whether the API has the cached version of the set's spec, and is not deleting the set. */
@@ -24,7 +27,8 @@ const writesMax = 50;
 export const replicasStep: Step<Draft<InstanceSet>, ReplicasDeps> = {
   condition: readyCondition,
   async run(draft, deps, signal) {
-    const { status, batches, outcome } = planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
+    const { status, batches, outcome } =
+      planStandby(draft, deps) ?? planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
     // Before updating or deleting an instance, confirm that the cached set is current. Otherwise this could erase a replica
     // for a change that has since been reverted, or adopt an instance for a deleted set.
     const isRisky = batches
@@ -44,6 +48,22 @@ export const replicasStep: Step<Draft<InstanceSet>, ReplicasDeps> = {
     return refusal === undefined ? outcome : waitingOutcome('Refused', refusal);
   },
 };
+
+/** On a standby, the instances come from the primary's set, and replication changes them. This set adopts them after a promotion. */
+function planStandby({ status }: InstanceSet, { isStandby, listOwned }: ReplicasDeps): SetStep | undefined {
+  if (!isStandby()) return undefined;
+  // Time on standby does not count towards a rollout's deadline.
+  const rollout = status?.rollout && {
+    ...status.rollout,
+    replicas: status.rollout.replicas?.map(withoutTimes),
+  };
+  const message = 'its namespace is a standby, so it changes no instance until a promotion';
+  return {
+    status: { replicas: listOwned().length, readyReplicas: 0, rollout },
+    batches: [],
+    outcome: { kind: 'settled', reason: 'Standby', message },
+  };
+}
 
 function planAdoption(set: InstanceSet, { listOrphans }: ReplicasDeps): SetStep | undefined {
   const writes = listOrphans().flatMap((before): RolloutWrite | [] => {

@@ -15,6 +15,7 @@ async function run(given: string, spec: Partial<InstanceSetSpec> = {}, deps: Par
   const set = buildSet(spec);
   const outcome = await runStep(replicasStep, set, {
     listOwned: () => buildReplicas(given),
+    isStandby: () => false,
     listOrphans: () => [],
     isCurrent: () => Promise.resolve(true),
     hasInstance: () => false,
@@ -198,6 +199,12 @@ describe('reconcilers/instanceset/replicas, interacting with other controllers',
     assert.equal(refused[0], '');
     assert.match(refused.join(), /kubectl label -n default --overwrite instance web-1 /);
     assert.equal((await run('0 2', { updateStrategy: { type: 'InPlace' } }, deps)).result[0], '~1');
+  });
+
+  it('neither creates nor deletes an instance in a standby namespace', async () => {
+    const [writes, outcome] = (await run('0 7', {}, { isStandby: () => true })).result;
+    assert.equal(writes, '');
+    assert.match(outcome ?? '', /^settled.*its namespace is a standby/);
   });
 
   it('creates the missing volume of a replica', async () => {
