@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { glob, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stopInstances } from '../../scripts/lab/host-leftovers.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeHub } from '../../scripts/lab/spec.ts';
 import { namespaces } from '../../src/api/builtin.ts';
@@ -10,14 +9,13 @@ import { findCondition } from '../../src/api/conditions.ts';
 import { clusterLinks, fenceDevices, instances } from '../../src/api/generated/resources.ts';
 import { failoverCondition } from '../../src/api/link/failover.ts';
 import { readReplicaState } from '../../src/api/link/replica.ts';
-import { readBootId } from '../../src/hostagent/exec/process-identity.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
-import { assertNeverTwice, letIn, untilStates } from '../support/workloads/replication.ts';
+import { assertNeverTwice, cutPower, letIn, untilStates } from '../support/workloads/replication.ts';
 
 describe('smoke: automatic failover to a standby cluster after it fences the leader cluster', function () {
   this.timeout(400_000);
@@ -49,19 +47,6 @@ describe('smoke: automatic failover to a standby cluster after it fences the lea
     const { a, b } = open();
     assert.equal(readReplicaState(await b.get(namespaces, 'default')).mode, 'standby');
     assert.deepEqual([b.runs.list().length, await runInside(a, 'web', 'cat /note')], [0, 'first\n']);
-  }
-
-  async function cutPower(cluster: TestCluster): Promise<void> {
-    const member = cluster.lab.member(1);
-    await cluster.kill(member);
-    // One attempt may time out under load, and a container that survived would seem to have run twice.
-    await eventually('the end of its containers', 60_000, async () => {
-      await stopInstances(member);
-      assert.deepEqual(cluster.runs.listRunning(), []);
-    });
-    // The hosts of a lab share one kernel, which does not boot again.
-    for await (const file of glob(`${member.dataDirectory}/*/*/state.json`))
-      await writeFile(file, (await readFile(file, 'utf8')).replaceAll(await readBootId(), 'earlier'));
   }
 
   it('is armed when both sides have agreed, each member has a fence device, and there is a replica', async () => {

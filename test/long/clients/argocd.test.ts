@@ -1,34 +1,17 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { onHostOf } from '../../../scripts/lab/member-process.ts';
-import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
-import { root } from '../../../scripts/root.ts';
 import { instances, instanceSets } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
-import { findCondaTool } from '../../support/clients/conda-tools.ts';
+import { healthChecks, startArgoCd, type ArgoCd } from '../../support/clients/argocd.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
-import { clusterTimeoutMs, kubectlPath, useTestCluster } from '../../support/cluster.ts';
+import { clusterTimeoutMs, useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startGitServer, type GitFiles, type TestRepository } from '../../support/servers/git-server.ts';
 import { applyImage, buildInstance, listInstances } from '../../support/workloads/instances.ts';
 
-interface Health {
-  readonly status: string;
-  readonly message?: string;
-}
-
-interface ApplicationStatus {
-  readonly sync: { readonly status: string; readonly revision: string };
-  readonly health: Health;
-  readonly resources: readonly { readonly name: string; readonly health?: Health }[];
-}
-
-const healthChecks = path.join(root, 'clients/argocd-cm.yaml');
 const web = buildInstance('web', { resources: { memory: '64Mi' } });
 const buildSet = (template: object, paused = false) => ({
   apiVersion: instanceSets.apiVersion,
@@ -44,7 +27,6 @@ const buildSet = (template: object, paused = false) => ({
   },
 });
 
-/** The setup is that of docs/how-to/argo-cd.md. */
 describe("long: Argo CD's application controller and repo server", function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test continues where the previous one ended
@@ -53,51 +35,24 @@ describe("long: Argo CD's application controller and repo server", function () {
   const cluster = useTestCluster({ name: 'argocd', subnet: 53, members: 1, prepare: applyImage });
   let repository: TestRepository;
   let revision = '';
-  let log = '';
+  let argo: ArgoCd | undefined;
 
-  const kubectl = (...args: string[]) => cluster().kubectl(['--namespace=argocd', ...args]);
-  const buildEnv = () => ({
-    PATH: `${path.dirname(findCondaTool('bin/argocd'))}:${process.env['PATH'] ?? ''}`,
-    HOME: cluster().directory,
-    KUBECONFIG: path.join(cluster().directory, 'argocd.kubeconfig'),
-  });
-  const admin = (...args: string[]) => runCommand('argocd', ['admin', ...args], { env: buildEnv() });
-  const applyArgo = (kind: string, name: string, spec: object) =>
-    cluster().apply({
-      apiVersion: 'argoproj.io/v1alpha1',
-      kind,
-      metadata: { name, namespace: 'argocd' },
-      spec,
-    });
+  const open = (): ArgoCd => argo ?? assert.fail('Argo CD has not started');
   const readMemory = async () => (await listInstances(cluster())).map(({ spec }) => spec.resources?.memory);
-
-  function startArgo(): void {
-    const script = path.join(root, 'clients/run-argocd');
-    const flags = ['--persist-resource-health', '--self-heal-timeout-seconds=1'];
-    // In the member's network namespace its fixed ports are free.
-    const [program, ...args] = onHostOf(cluster().lab.member(1), [script, ...flags]);
-    const child = spawn(program, args, { env: buildEnv(), stdio: ['ignore', 'pipe', 'pipe'] });
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (log += String(chunk)));
-    started.defer(async () => {
-      if (child.kill()) await once(child, 'close');
-    });
-  }
 
   async function push(files: GitFiles): Promise<void> {
     revision = await repository.commit(files);
-    // As its webhook does; it polls only every few minutes.
-    await kubectl('annotate', '--overwrite', 'application/shop', 'argocd.argoproj.io/refresh=normal');
+    await open().refresh();
   }
 
   /** Returns the health messages of the application's objects. */
   function waitForHealth(health: string): Promise<string> {
     return eventually(`application that is Synced and ${health}`, 90_000, async () => {
-      const text = await kubectl('get', 'application/shop', '-o', 'jsonpath={.status}');
-      const { sync, resources, ...status } = JSON.parse(text) as ApplicationStatus; // as Argo CD defines it
+      const { sync, resources, ...status } = await open().readStatus();
       assert.deepEqual(
         [sync.revision, sync.status, status.health.status],
         [revision, 'Synced', health],
-        text,
+        JSON.stringify({ resources, status }),
       );
       return resources.map((resource) => resource.health?.message ?? '').join('\n');
     });
@@ -107,25 +62,11 @@ describe("long: Argo CD's application controller and repo server", function () {
     const server = started.use(await startGitServer({ host: `${describeNetwork(cluster().lab.spec)}.1` }));
     repository = await server.create('shop');
     revision = await repository.commit({ 'web.yaml': web });
-    await cluster().kubectl(['apply', '-f', path.join(root, 'clients/argocd-standalone.yaml')]);
-    await kubectl('patch', 'configmap', 'argocd-cm', '--patch-file', healthChecks);
-    const login = await runMuster(cluster(), ['auth', 'add', 'argocd', '--group', 'system:masters']);
-    await writeFile(buildEnv().KUBECONFIG, login, { mode: 0o600 });
-    const context = await runCommand(kubectlPath, ['config', 'current-context'], { env: buildEnv() });
-    const input = await admin('cluster', 'generate-spec', context.trim(), '--name', 'muster');
-    await cluster().kubectl(['apply', '--namespace=argocd', '-f', '-'], { input });
-    const destination = { name: 'muster', namespace: 'default' };
-    await applyArgo('AppProject', 'default', { sourceRepos: ['*'], destinations: [destination] });
-    await applyArgo('Application', 'shop', {
-      project: 'default',
-      destination,
-      source: { repoURL: repository.url, path: '.' },
-      syncPolicy: { automated: { prune: true, selfHeal: true } },
-    });
-    startArgo();
+    argo = started.use(await startArgoCd(cluster(), [{ repoURL: repository.url, path: '.' }]));
   });
   afterEach(function () {
-    if (this.currentTest?.state === 'failed') console.log(`--- Argo CD\n${log.slice(-10_000)}`);
+    if (this.currentTest?.state === 'failed')
+      console.log(`--- Argo CD\n${argo?.readLog().slice(-10_000) ?? ''}`);
   });
 
   it('syncs, and is Healthy only once the container runs', async () => {
@@ -201,7 +142,7 @@ describe("long: Argo CD's application controller and repo server", function () {
     const file = path.join(cluster().directory, 'object.yaml');
     for (const item of new Map(items.map((one) => [one.kind, one])).values()) {
       await writeFile(file, JSON.stringify(item));
-      const health = await admin(
+      const health = await open().admin(
         'settings',
         'resource-overrides',
         'health',
@@ -214,6 +155,7 @@ describe("long: Argo CD's application controller and repo server", function () {
   });
 
   it('logs no error', () => {
+    const log = open().readLog();
     assert.match(log, /"level":"info".*Cluster successfully synced/);
     assert.deepEqual(log.match(/^(.*"level":"(error|fatal|panic)"|[EF]\d{4} ).*/gm) ?? [], []);
   });

@@ -6,30 +6,13 @@ import { buildPackages } from '../../../scripts/package/build-packages.ts';
 import { root } from '../../../scripts/root.ts';
 import type { BareHost } from '../../support/bare-hosts/bare-host.ts';
 import { BareHosts } from '../../support/bare-hosts/bare-hosts.ts';
+import { makeRepository, useRepository } from '../../support/bare-hosts/update-repository.ts';
 import { formCluster, importBusybox } from '../../support/bare-hosts/form-cluster.ts';
 import { parsePage } from '../../support/docs/parse-page.ts';
 import { runPage } from '../../support/docs/run-page.ts';
 import { eventually } from '../../support/eventually.ts';
 
 const page = 'docs/how-to/upgrade.md';
-
-/** The second version restarts musterd, as Muster's own package does; it fails or asks for a reboot where a file says so. */
-const makeRepository = `
-  mkdir -p /mnt/updates /tmp/fruit/DEBIAN; cd /mnt/updates
-  pack() {
-    printf 'Package: fruit\\nVersion: %s\\nArchitecture: all\\nMaintainer: Nobody <nobody@example.org>\\nDescription: ripens\\n' $1 >/tmp/fruit/DEBIAN/control
-    dpkg-deb --build /tmp/fruit fruit-$1.deb
-  }
-  pack 1
-  printf '%s\\n' '#!/bin/sh -e' 'test ! -e /etc/rotten' 'systemctl restart muster' \\
-    'test -e /etc/no-reboot || touch /run/reboot-required' >/tmp/fruit/DEBIAN/postinst
-  chmod +x /tmp/fruit/DEBIAN/postinst
-  pack 2
-  { cat /tmp/fruit/DEBIAN/control; echo "Filename: ./fruit-2.deb"; echo "Size: $(stat -c %s fruit-2.deb)"
-    echo "SHA256: $(sha256sum <fruit-2.deb | cut -c 1-64)"; } >Packages`;
-const useRepository = `
-  rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/mnt/updates ./' >/etc/apt/sources.list
-  dpkg -i /mnt/updates/fruit-1.deb`;
 
 describe('long: muster cluster upgrade, on hosts with systemd', function () {
   this.timeout(30 * 60_000);

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { glob, readFile, writeFile } from 'node:fs/promises';
+import { stopInstances } from '../../../scripts/lab/host-leftovers.ts';
 import { instances, snapshots, transfers } from '../../../src/api/generated/resources.ts';
+import { readBootId } from '../../../src/hostagent/exec/process-identity.ts';
 import type { TestCluster } from '../cluster.ts';
 import type { LinkedClusters } from '../clusters/linked-clusters.ts';
 import { eventually } from '../eventually.ts';
@@ -48,6 +51,20 @@ export function assertNeverTwice({ a, b }: LinkedClusters, name: string): void {
     theirs.some((other) => one.fromMs < other.untilMs && other.fromMs < one.untilMs),
   );
   assert.deepEqual(twice, []);
+}
+
+/** Does to a cluster of one member what its fence device does. */
+export async function cutPower(cluster: TestCluster): Promise<void> {
+  const member = cluster.lab.member(1);
+  await cluster.kill(member);
+  // One attempt may time out under load, and a container that survived would seem to have run twice.
+  await eventually('the end of its containers', 60_000, async () => {
+    await stopInstances(member);
+    assert.deepEqual(cluster.runs.listRunning(), []);
+  });
+  // The hosts of a lab share one kernel, which does not boot again.
+  for await (const file of glob(`${member.dataDirectory}/*/*/state.json`))
+    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(await readBootId(), 'earlier'));
 }
 
 export async function readReceivedBytes(cluster: TestCluster): Promise<number> {
