@@ -16,7 +16,7 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { reportFindings } from '../problems-condition.ts';
 import type { JudgePruning } from '../prune-judge.ts';
 import { isWaiting } from '../prune-objects.ts';
-import { withFights } from './back-off.ts';
+import { withFights } from './with-fights.ts';
 import {
   describeFetching,
   describeStatus,
