@@ -57,6 +57,10 @@ export class GitError extends Error {
   }
 }
 
+export function describeCommit({ id, author, subject }: GitCommit): string {
+  return `${shortenCommit(id)} ${JSON.stringify(subject)} by ${JSON.stringify(author)}`;
+}
+
 export function shortenCommit(id: string): string {
   return id.slice(0, 10);
 }

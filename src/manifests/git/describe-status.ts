@@ -1,9 +1,13 @@
-import { erasureWithheldReason, shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
+import {
+  erasureWithheldReason,
+  shortenCommit,
+  type GitCommit,
+  describeCommit,
+} from '../../api/cluster/git.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { formatBriefly, summarizeFindings } from '../problems-condition.ts';
-import { describeCommit } from './enforce-commit.ts';
 import type { WithheldErasure } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
 import { listOverruled } from './overruled-objects.ts';

@@ -1,4 +1,4 @@
-import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
+import { describeCommit } from '../../api/cluster/git.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -97,10 +97,6 @@ async function applyAndPrune(
 function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: EnforcedCommit): boolean {
   if (pruning === undefined || pruning.after !== fetched || pruning.problems.length > 0) return true;
   return isWaiting(pruning) || withheld.values().some(({ action }) => action === 'Delete');
-}
-
-export function describeCommit({ id, author, subject }: GitCommit): string {
-  return `${shortenCommit(id)} ${JSON.stringify(subject)} by ${JSON.stringify(author)}`;
 }
 
 /** Records the Event on the object itself, where a user whose change was reverted looks first. */
