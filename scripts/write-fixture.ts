@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members] [declared]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -75,6 +75,13 @@ const formats: Readonly<Record<string, string>> = {
     create Member n2 '{"address":"127.0.0.2:8443","roles":["event-hub"]}'
     create Member n3 '{"address":"127.0.0.3:8443","roles":["witness"]}'
     create StoragePool sized '{"driver":"btrfs","members":[{"name":"n1","source":"/dev/absent"},{"name":"n2","size":"2GiB"}]}'`,
+  // A promotion overrules one manifest, and a TTL leaves the tombstone of the other.
+  declared: `
+    echo '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"site","labels":{"muster.dev/replica-mode":"standby"}}}' >out/site.json
+    echo '{"apiVersion":"muster.dev/v1alpha1","kind":"Operation","metadata":{"name":"once"},"spec":{"action":"ForceStop","of":{"kind":"Instance","name":"web"},"ttlSecondsAfterFinished":0}}' >out/once.json
+    kubectl apply --server-side -f out/site.json -f out/once.json
+    muster project promote-replica site --force
+    kubectl wait --for=delete operation/once --timeout=60s`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
