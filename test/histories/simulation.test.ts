@@ -15,7 +15,9 @@ const actions = await loadActions();
 const regressions = globSync(path.join(import.meta.dirname, '{tour,regressions/*}.json')).toSorted();
 const saved = regressions.map((file) => parseHistory(readFileSync(file, 'utf8'), actions));
 
-describe('histories: a simulated cluster keeps the guarantees', () => {
+describe('histories: a simulated cluster keeps the guarantees', function () {
+  // One hook runs all histories, which takes longer than the default of "npm run test:one".
+  this.timeout(1_200_000);
   let verdicts: readonly SimVerdict[] = [];
   before(async () => {
     verdicts = await Array.fromAsync(simulate({ histories: [...saved, ...seeds] }));
