@@ -51,8 +51,9 @@ export const powerCycle = defineAction({
     const { manifests } = run;
     if (!isPlanned || manifests === undefined) return;
     await run.waitUntil(() => observer.get(clusters, 'cluster')?.spec?.shutdown === undefined, 60);
-    await checkManifests(run, 'changed');
+    await checkManifests(run, 'all');
     await manifests.applyAll();
+    await checkManifests(run, 'all');
     // Otherwise a store that is restored from an earlier backup would take it for a new request.
     await run.insist(() => manifests.patch(clusters, 'cluster', { spec: { shutdown: null } }));
   },
