@@ -70,7 +70,7 @@ export function createShutdownController(
       const draft = { ...stored, status: { ...stored.status, shutdown: status } };
       const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
       // Clear the ended request. A manifest that is saved now, and applied after a later shutdown, would otherwise start another.
-      if (status?.state === 'Ended' && findShutdown(stored) !== undefined) {
+      if (status?.state === 'Ended' && written.spec?.shutdown?.request === status.request) {
         const cleared = { ...written, spec: { ...written.spec, shutdown: undefined } };
         await commitDraft(clusterApi, { resource, stored: written, draft: cleared }, signal);
       }

@@ -50,7 +50,10 @@ export const powerCycle = defineAction({
       run.report(4, 'cold start', `${healed.name} was healed while ${late} was starting`);
     const { manifests } = run;
     if (!isPlanned || manifests === undefined) return;
-    await run.waitUntil(() => observer.get(clusters, 'cluster')?.spec?.shutdown === undefined, 60);
+    const isCleared = () => observer.get(clusters, 'cluster')?.spec?.shutdown === undefined;
+    await run.waitUntil(isCleared, 60);
+    if (!isCleared())
+      run.report(3, 'ended shutdown', 'spec.shutdown is still set after the hosts have returned');
     await checkManifests(run, 'all');
     await manifests.applyAll();
     await checkManifests(run, 'all');
