@@ -118,7 +118,7 @@ async function finish(
         events.record(object, 'Warning', 'NotRenamed', `it still names ${metadata.name}: ${message}`),
     },
   );
-  const tombstone = { cause: 'Renamed', successor: `to ${successor.name}` } as const;
+  const tombstone = { cause: 'Renamed', successor: successor.name } as const;
   await clusterApi.delete(
     resource,
     { namespace, name: metadata.name },

@@ -27,6 +27,8 @@ export interface Retention {
   readonly other?: KubernetesObject;
   /** Takes the display name of `other`. */
   readonly describe: (other: string) => string;
+  /** A merge patch that removes the part of the object that need not stay. */
+  readonly patch?: object;
   /** The harm of its deletion in a later sync. */
   readonly later?: Effect | undefined;
 }

@@ -9,7 +9,7 @@ import { listRemovedObjects } from './plan-directory.ts';
 import type { JudgePruning, PruneJudge, PruneRequest, Retention } from './prune-judge.ts';
 
 export interface PruneDeps {
-  readonly clusterApi: Pick<ClusterApi, 'delete'>;
+  readonly clusterApi: Pick<ClusterApi, 'delete' | 'mergePatch'>;
   readonly judgePruning: JudgePruning;
   /** Called just before each deletion, which it can veto. */
   readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
@@ -39,13 +39,17 @@ export async function pruneObjects(
   for (const live of judge.objects) {
     const ref = refOf(live);
     let retention = judge.findRetention(live) ?? findWait(judge, live);
+    const noteFailure = (error: unknown): string => {
+      signal.throwIfAborted();
+      const problem = `deleting ${describeRef(ref)}: ${describeError(error)}`;
+      pruning.problems.push({ file: removedObjectsPseudoFile, problem });
+      return 'its deletion has failed';
+    };
+    const resource = request.kinds.find(live);
+    if (retention?.patch !== undefined && resource !== undefined)
+      await deps.clusterApi.mergePatch(resource, ref, retention.patch, {}, signal).catch(noteFailure);
     if (retention === undefined) {
-      const failure = await remove(deps, request, live, signal).catch((error: unknown) => {
-        signal.throwIfAborted();
-        const problem = `deleting ${describeRef(ref)}: ${describeError(error)}`;
-        pruning.problems.push({ file: removedObjectsPseudoFile, problem });
-        return 'its deletion has failed';
-      });
+      const failure = await remove(deps, request, live, signal).catch(noteFailure);
       retention = failure === undefined ? undefined : { reason: 'NotDeleted', describe: () => failure };
       if (retention !== undefined) judge.keep(live, retention);
     }

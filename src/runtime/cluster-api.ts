@@ -104,7 +104,7 @@ export interface DeleteOptions {
   readonly purge?: boolean | undefined;
   /** Everything is checked, and nothing deleted. */
   readonly isDryRun?: boolean;
-  /** Keeps the object's manifest from creating it again. `successor` is a phrase such as `to web2`. Only for Muster itself. */
+  /** Keeps the object's manifest from creating it again. `successor` is what it has become, such as `web2`. Only for Muster itself. */
   readonly tombstone?: { readonly cause: TombstoneCause; readonly successor?: string } | undefined;
 }
 

@@ -6,11 +6,16 @@ export const gitManager = 'muster-git';
 export const directoryManager = 'muster-manifests';
 /** Stands for every tool that applies on the client side, because they all share one annotation. */
 export const clientSideManager = 'kubectl-client-side-apply';
-export const helmManager = 'helm';
+export const argoManager = 'argocd-controller';
 export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Muster's commands and controllers use server-side apply too, but have no manifest that a user would apply again. */
 const ownManagers = /^(muster(-(acme|cloud|definitions|init|links))?|lxd-api|web:.*)$/s;
+
+/** Helm 3 sends plain patches, under its own name or that of Flux's controller. */
+export function isHelmManager(name: unknown): boolean {
+  return name === 'helm' || name === 'helm-controller';
+}
 
 export function isOwnManager(name: string): boolean {
   return ownManagers.test(name);
@@ -27,7 +32,7 @@ export function isDeclared({ metadata }: { readonly metadata: ObjectMeta }): boo
 export function listDeclaringEntries(metadata: ObjectMeta): readonly JsonObject[] {
   return (metadata.managedFields ?? []).filter(isJsonObject).filter(({ manager, operation, subresource }) => {
     if (subresource !== undefined) return false;
-    return operation === 'Apply' ? isDeclaringApplier(asText(manager), metadata) : manager === helmManager;
+    return operation === 'Apply' ? isDeclaringApplier(asText(manager), metadata) : isHelmManager(manager);
   });
 }
 

@@ -1,6 +1,6 @@
 // The steps that the verbs take so that manifests and Muster do not undo each other's writes.
 import { unescape } from 'node:querystring';
-import { clientSideManager, isDeclared } from '../../api/declared/declaring-managers.ts';
+import { clientSideManager, isDeclared, isHelmManager } from '../../api/declared/declaring-managers.ts';
 import { describeOverruled, overruledAnnotation, type OverruledField } from '../../api/declared/overruled.ts';
 import { tombstoneHeader } from '../../api/declared/refusals.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -51,7 +51,14 @@ export function prepareDeclaredUpdate(
   if (writer.role === 'manifest') {
     const manifest = writer.manager === clientSideManager ? readClientSideManifest(input) : undefined;
     checkUpdate(deps, context.kind, stored, manifest ?? input);
-    const { repeated, ...kept } = keepDecisions(view, { manager: writer.manager, stored, input, type });
+    const isHelmPatch = self.operation === 'Update' && isHelmManager(writer.manager);
+    const { repeated, ...kept } = keepDecisions(view, {
+      manager: writer.manager,
+      isHelmPatch,
+      stored,
+      input,
+      type,
+    });
     for (const record of repeated) context.exchange.warnings.add(describeOverruled(asObject(stored), record));
     // A manifest that was saved with "get -o yaml" must not own the record.
     return { ...kept, writer, input: self.operation === 'Apply' ? withRecords(kept.input, []) : kept.input };
@@ -118,7 +125,7 @@ export function finishDeclaredCreation(
   // The write that renames a snapshot also removes the former one.
   const removal = companions.find((one) => one.kind === 'delete' && one.key.startsWith(kind.prefix));
   const former = removal && deps.store.get(removal.key);
-  const burial = { cause: 'Renamed', successor: `to ${metadataOf(object).name}` };
+  const burial = { cause: 'Renamed', successor: metadataOf(object).name };
   const tombstone =
     former === undefined ? noCompanions : buildTombstoneWrite(deps, kind, kind.codec.decode(former), burial);
   return {

@@ -1,6 +1,8 @@
+import { namespaces } from '../../api/builtin.ts';
 import { isSamePath, overlaps, withValueAt, type FieldPath } from '../../api/declared/field-path.ts';
 import type { OverruledField } from '../../api/declared/overruled.ts';
 import { clearedDefaults } from '../../api/generated/own-writes.ts';
+import { standbySinceAnnotation } from '../../api/link/replica.ts';
 import { musterApiVersion } from '../../api/meta.ts';
 import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
 import { digestValue, listDeclarations } from './declarations.ts';
@@ -24,7 +26,7 @@ export function findManifestConflicts(
     const isRecorded = (path: FieldPath): boolean =>
       records.some((one) => one.manager === manager && overlaps(one.path, path));
     return listTakenFields(change, declaration)
-      .filter((path) => !isRecorded(path))
+      .filter((path) => !isRecorded(path) && !isStamp(stored, path))
       .map((path) => ({ path, manager, declared: digestValue(valueAt(values, path)) }));
   });
   return [...changedAgain.map(({ path, manager, declared }) => ({ path, manager, declared })), ...taken];
@@ -46,4 +48,9 @@ export function keepDeclaredDefaults(change: ObjectChange, records: readonly Ove
   return cleared
     .filter(({ path, value }) => isSpelledOut(path, value))
     .reduce((kept, { path, value }) => withValueAt(kept, path, value), object);
+}
+
+/** Admission writes this annotation, whatever a manifest says. */
+function isStamp({ kind }: JsonObject, path: FieldPath): boolean {
+  return kind === namespaces.kind && path.at(-1) === standbySinceAnnotation;
 }

@@ -1,5 +1,10 @@
 import { configMaps } from '../../api/builtin.ts';
-import { clientSideManager, directoryManager, gitManager } from '../../api/declared/declaring-managers.ts';
+import {
+  argoManager,
+  clientSideManager,
+  directoryManager,
+  gitManager,
+} from '../../api/declared/declaring-managers.ts';
 import {
   inventoryIdOf,
   inventoryName,
@@ -31,7 +36,7 @@ export interface Reverter {
 const toolNames: ReadonlyMap<string, string> = new Map([
   [clientSideManager, 'kubectl apply'],
   ['kubectl', 'kubectl apply'],
-  ['argocd-controller', 'Argo CD'],
+  [argoManager, 'Argo CD'],
   ['kustomize-controller', 'Flux'],
   ['helm-controller', 'Flux'],
   ['helm', 'Helm'],

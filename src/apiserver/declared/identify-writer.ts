@@ -1,7 +1,8 @@
 import { restoreUserExtraKey } from '../../api/cluster/backup.ts';
 import {
+  argoManager,
   clientSideManager,
-  helmManager,
+  isHelmManager,
   isDeclaringApplier,
   isOwnManager,
   lastAppliedAnnotation,
@@ -60,12 +61,14 @@ function findManifestManager(role: Writer['role'], { self, input, stored }: Sent
   if (subresource !== '') return undefined;
   if (operation === 'Apply') return isDeclaringApplier(name, metadataOf(input)) ? name : undefined;
   if (role !== 'user' || isOwnManager(name)) return undefined;
-  if (name === helmManager) return name;
+  if (isHelmManager(name)) return name;
   const [before, after] = [stored, input].map((one) =>
     valueAt(one, ['metadata', 'annotations', lastAppliedAnnotation]),
   );
   if (after === undefined || name === 'kubectl-create') return undefined;
   const isApply =
-    name === clientSideManager || before !== after || name === findClientSideOwner(stored ?? input);
+    [clientSideManager, argoManager].includes(name) ||
+    before !== after ||
+    name === findClientSideOwner(stored ?? input);
   return isApply ? clientSideManager : undefined;
 }

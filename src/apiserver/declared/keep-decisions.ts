@@ -1,4 +1,4 @@
-import { clientSideManager, helmManager } from '../../api/declared/declaring-managers.ts';
+import { clientSideManager } from '../../api/declared/declaring-managers.ts';
 import { isSamePath, withValueAt, type FieldPath } from '../../api/declared/field-path.ts';
 import { findOwnWrite, type OverruledField } from '../../api/declared/overruled.ts';
 import { transfers } from '../../api/generated/resources.ts';
@@ -10,6 +10,7 @@ import { isInStandby, readRecords, type NamespaceReader } from './record.ts';
 
 export interface AppliedManifest {
   readonly manager: string;
+  readonly isHelmPatch: boolean;
   readonly stored: JsonObject;
   /** The applied configuration, or the result of a client-side apply. */
   readonly input: JsonObject;
@@ -32,7 +33,7 @@ const originalRequest = 'OriginalRequest';
  * that value, so it neither conflicts with Muster nor removes the field.
  */
 export function keepDecisions(view: NamespaceReader, applied: AppliedManifest): KeptDecisions {
-  const { manager, stored, input, type } = applied;
+  const { manager, isHelmPatch, stored, input, type } = applied;
   const known = readRecords(view, stored);
   const requests = listRequestFields(view, stored);
   if (known.length + requests.length === 0) return { input, records: [], repeated: [] };
@@ -53,10 +54,9 @@ export function keepDecisions(view: NamespaceReader, applied: AppliedManifest): 
   }
   if (isInStandby(view, stored) || earlier === undefined)
     for (const path of requests) if (valueAt(sent, path) !== undefined) add(path, originalRequest);
-  // Helm sends only what differs, so the live value does not show that its manifest has changed.
+  // Helm 3 sends only what differs, so the live value does not show that its manifest has changed.
   const stays = (record: OverruledField): boolean =>
-    record.manager !== manager ||
-    (manager === helmManager && record.live === digestValue(valueAt(sent, record.path)));
+    record.manager !== manager || (isHelmPatch && record.live === digestValue(valueAt(sent, record.path)));
   const same = (record: OverruledField): OverruledField | undefined =>
     repeated.find(({ path }) => record.manager === manager && isSamePath(path, record.path));
   // The order is kept, because a repeated apply must not change the annotation.

@@ -1,4 +1,4 @@
-import { clientSideManager, helmManager } from '../../api/declared/declaring-managers.ts';
+import { clientSideManager, isHelmManager } from '../../api/declared/declaring-managers.ts';
 import { withValueAt } from '../../api/declared/field-path.ts';
 import type { OverruledField } from '../../api/declared/overruled.ts';
 import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
@@ -22,9 +22,11 @@ export function returnSettledFields(
   return records.reduce((object, { path, manager: name, declared }) => {
     const value = valueAt(object, path);
     if (name === clientSideManager || value === undefined || digestValue(value) !== declared) return object;
-    const operation = name === helmManager ? 'Update' : 'Apply';
-    const identity = { name, operation, apiVersion: asText(object['apiVersion']), subresource: '' } as const;
     const managers = decodeStoredManagers(metadataOf(object).managedFields);
+    const applies =
+      !isHelmManager(name) || managers.some((one) => one.name === name && one.operation === 'Apply');
+    const operation = applies ? 'Apply' : 'Update';
+    const identity = { name, operation, apiVersion: asText(object['apiVersion']), subresource: '' } as const;
     const former = managers.find((one) => isSameManager(one, identity));
     const fields = union(former?.fields ?? emptySet, fieldSetOf(withValueAt({}, path, value), type));
     const all = [...managers.filter((one) => one !== former), { ...identity, time: '', ...former, fields }];

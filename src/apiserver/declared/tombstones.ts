@@ -1,38 +1,30 @@
 // A tombstone keeps the manifest of an object that Muster has deleted from creating it again. The tombstones of one kind and
 // namespace share a ConfigMap in muster-system, where tenants cannot forge one, and where their number has a limit.
 import { configMaps, namespaces, type ConfigMap } from '../../api/builtin.ts';
-import { overlaps, type FieldPath } from '../../api/declared/field-path.ts';
-import { readOverruled } from '../../api/declared/overruled.ts';
 import { notRecreatedCause } from '../../api/declared/refusals.ts';
 import { tombstoneRules } from '../../api/generated/own-writes.ts';
+import { instances } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
 import { isJsonObject, parseJson, valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionResult, WriteDeps } from '../admission/admission-rule.ts';
-import { viewStore } from '../admission/store-view.ts';
+import { viewStore, type StoreView } from '../admission/store-view.ts';
 import { typeOfObject } from '../managed-fields/typed/field-type.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { prepareCreate } from '../registry/prepare-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { prefixOf, storageKey, type NamespacedName } from '../registry/storage-key.ts';
-import { digestValue, listDeclarations, withStoredData } from './declarations.ts';
-import { listDeclarableParts } from './taken-fields.ts';
-import { clientSideManager } from '../../api/declared/declaring-managers.ts';
+import { listDeclarations } from './declarations.ts';
+import { digestManifest, isSameManifest, type ManifestDigest } from './manifest-digest.ts';
 
 interface Tombstone {
   readonly name: string;
   readonly cause: string;
-  /** What the object has become, as a phrase such as `to web2`. */
+  /** What the object has become, such as `web2` or `web in namespace shop`. */
   readonly successor?: string | undefined;
   /** One for each tool that declared the object. */
   readonly manifests: readonly ManifestDigest[];
-}
-
-interface ManifestDigest {
-  readonly digest: string;
-  /** The digests of the paths at which the manifest's value is not known, because another writer has set the field since. */
-  readonly unknown: readonly string[];
 }
 
 export type Burial = Pick<Tombstone, 'cause' | 'successor'>;
@@ -54,16 +46,9 @@ export function buildTombstoneWrite(
   if (tombstoneRules.get(burial.cause)?.kinds.includes(kind.served.kind) !== true || !mayBeBuried(kind))
     return noCompanions;
   const metadata = metadataOf(stored);
-  const manifests = listDeclarations(stored, typeOfObject(kind.served.schema)).map(({ manager, values }) => {
-    if (manager === clientSideManager) return { digest: digestManifest(values, []), unknown: [] };
-    const overruled = readOverruled(metadata).flatMap((one) => (one.manager === manager ? [one.path] : []));
-    const foreign = listLeaves(stored).filter((path) => valueAt(values, path) === undefined);
-    const unknown = [
-      ...overruled,
-      ...foreign.filter((path) => !overruled.some((one) => overlaps(one, path))),
-    ].map(digestPath);
-    return { digest: digestManifest(values, unknown), unknown };
-  });
+  const manifests = listDeclarations(stored, typeOfObject(kind.served.schema)).map((one) =>
+    digestManifest(stored, one),
+  );
   if (manifests.length === 0) return noCompanions;
   const others = readTombstones(deps, kind, metadata).filter(({ name }) => name !== metadata.name);
   return writeTombstones(deps, kind, metadata, [{ name: metadata.name, ...burial, manifests }, ...others]);
@@ -107,11 +92,11 @@ function refuseIfBuried(
   { cause, successor = '', manifests }: Tombstone,
   { place, manifest }: Write,
 ): void {
-  if (manifest === undefined) return;
-  const values = withStoredData(manifest);
-  if (!manifests.some(({ digest, unknown }) => digest === digestManifest(values, unknown))) return;
-  const was = `${tombstoneRules.get(cause)?.was ?? 'deleted'} ${successor}`.trim();
-  const message = `it was ${was}, so the same manifest does not create it again; remove the manifest, or change its content to get a new object`;
+  if (manifest === undefined || !manifests.some((one) => isSameManifest(one, manifest))) return;
+  const was = `${tombstoneRules.get(cause)?.was ?? 'deleted'}${successor === '' ? '' : ` to ${successor}`}`;
+  const canReturn = cause === 'Renamed' && kind.prefix === prefixOf(instances);
+  const back = canReturn ? `set spec.renamedFrom: ${successor} to rename it back, ` : '';
+  const message = `it was ${was}, so the same manifest does not create it again; remove the manifest, ${back}or change one of its values to get a new object`;
   throw forbiddenWrite(kind, place.name, message, { reason: notRecreatedCause, message });
 }
 
@@ -119,35 +104,18 @@ function mayBeBuried({ served: { group, kind } }: ResourceKind): boolean {
   return (group === musterGroup || group === '') && buriedKinds.has(kind);
 }
 
-/** Labels and annotations do not count, because tools put a file name or a commit into them. */
-function digestManifest(values: JsonObject, unknown: readonly string[]): string {
-  const skipped = new Set(unknown);
-  const isKnown = (path: FieldPath): boolean =>
-    path.every((_, index) => !skipped.has(digestPath(path.slice(0, index + 1))));
-  const leaves = listLeaves(values).filter(isKnown);
-  return digestValue(Object.fromEntries(leaves.map((path) => [JSON.stringify(path), valueAt(values, path)])));
-}
-
-function digestPath(path: FieldPath): string {
-  return digestValue(path).slice(0, 8);
-}
-
-function listLeaves(object: JsonObject): readonly FieldPath[] {
-  const below = (path: FieldPath): readonly FieldPath[] => {
-    const value = valueAt(object, path) ?? [];
-    if (isJsonObject(value)) return Object.keys(value).flatMap((key) => below([...path, key]));
-    return Array.isArray(value) && value.length === 0 ? [] : [path];
-  };
-  return listDeclarableParts(object)
-    .filter(([part]) => part !== 'metadata')
-    .flatMap(below);
-}
-
-function nameConfigMap({ served }: ResourceKind, { namespace }: NamespacedName): Required<NamespacedName> {
+function nameConfigMap(plural: string, { namespace }: NamespacedName): Required<NamespacedName> {
   return {
     namespace: systemNamespace,
-    name: ['tombstones', served.plural, namespace].filter(Boolean).join('.'),
+    name: ['tombstones', plural, namespace].filter(Boolean).join('.'),
   };
+}
+
+/** Returns the names that an instance had, and under which a manifest no longer creates one. */
+export function listFormerNames(view: StoreView, instance: NamespacedName): readonly string[] {
+  return readStored(view, instances.plural, instance)
+    .filter(({ cause, successor }) => cause === 'Renamed' && successor === instance.name)
+    .map(({ name }) => name);
 }
 
 function readTombstones(
@@ -155,9 +123,11 @@ function readTombstones(
   kind: ResourceKind,
   place: NamespacedName,
 ): readonly Tombstone[] {
-  if (!mayBeBuried(kind)) return [];
-  const view = viewStore(store);
-  const found = view.get<ConfigMap>(configMaps, nameConfigMap(kind, place));
+  return mayBeBuried(kind) ? readStored(viewStore(store), kind.served.plural, place) : [];
+}
+
+function readStored(view: StoreView, plural: string, place: NamespacedName): readonly Tombstone[] {
+  const found = view.get<ConfigMap>(configMaps, nameConfigMap(plural, place));
   if (found === undefined) return [];
   // The garbage collector may not yet have deleted those of an earlier namespace with this name.
   const owner = place.namespace === undefined ? undefined : view.get(namespaces, { name: place.namespace });
@@ -169,7 +139,7 @@ function readTombstones(
 /** An administrator may have edited the ConfigMap. */
 function isTombstone(value: unknown): value is Tombstone {
   const manifests = valueAt(value, ['manifests']);
-  return Array.isArray(manifests) && manifests.every((one) => Array.isArray(valueAt(one, ['unknown'])));
+  return Array.isArray(manifests) && manifests.every((one) => isJsonObject(valueAt(one, ['values'])));
 }
 
 /** `tombstones` begins with the newest. */
@@ -181,7 +151,7 @@ function writeTombstones(
 ): Companions {
   const configMapKind = registry.find('', 'v1', configMaps.plural);
   if (configMapKind === undefined) return noCompanions;
-  const name = nameConfigMap(kind, place);
+  const name = nameConfigMap(kind.served.plural, place);
   const key = storageKey(prefixOf(configMaps), name);
   const entry = store.get(key);
   const conditions = [{ key, revision: entry?.revision ?? 0 }];

@@ -61,7 +61,7 @@ export async function patchPeerNameAndAddress(
       const { revision } = entry;
       const tombstone = buildTombstoneWrite(deps, kind, member, {
         cause: 'Renamed',
-        successor: `to ${next.name}`,
+        successor: next.name,
       });
       write = {
         ...write,

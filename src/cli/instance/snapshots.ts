@@ -149,14 +149,6 @@ function requireDisk({ metadata: { name }, status }: Instance): void {
     throw new UsageError(`${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
 }
 
-export async function deleteSnapshot(
-  connection: ClusterConnection,
-  instance: Instance,
-  snapshot: string,
-): Promise<void> {
-  await removeSnapshot(connection, await getSnapshot(connection, instance, snapshot));
-}
-
 export async function removeSnapshot(
   { clusterApi, signal }: ClusterConnection,
   { metadata }: Snapshot,

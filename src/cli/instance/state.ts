@@ -1,5 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { instances, snapshots } from '../../api/generated/resources.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
 import { checkNotDeclared } from '../../runtime/check-not-declared.ts';
@@ -7,8 +8,9 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
+import { getSnapshot } from './shared/snapshot-access.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
-import { deleteSnapshot } from './snapshots.ts';
+import { removeSnapshot } from './snapshots.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
@@ -97,18 +99,21 @@ export async function deleteInstances(
   { force, wait, purge }: StateFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  for (const { instance, snapshot } of words
-    .map(parseSnapshotArgument)
-    .filter((word) => word !== undefined)) {
-    await deleteSnapshot(connection, await getInstance(connection, instance), snapshot);
-  }
+  const taken: Snapshot[] = [];
+  for (const { instance, snapshot } of words.map(parseSnapshotArgument).filter((word) => word !== undefined))
+    taken.push(await getSnapshot(connection, await getInstance(connection, instance), snapshot));
   const names = words.filter((word) => parseSnapshotArgument(word) === undefined);
   const found = await getInstances(connection, names);
   const running = found.find((instance) => shouldRun(instance) && isUp(instance));
   if (running !== undefined && force !== true) {
     throw new UsageError(`${running.metadata.name} is running; stop it first, or pass --force`);
   }
-  await checkAll(connection, found);
+  const deletions = [
+    ...taken.map((object) => ({ resource: snapshots, object })),
+    ...found.map((object) => ({ resource: instances, object })),
+  ];
+  if (deletions.length > 1) await checkNotDeclared(clusterApi, deletions, signal);
+  for (const snapshot of taken) await removeSnapshot(connection, snapshot);
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
     const references = await findNameReferences(connection, name);
@@ -125,16 +130,16 @@ export async function deleteInstances(
   await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));
 }
 
-/** Refuses the command for all instances if Git would undo it for one. Without a patch, they are to be deleted. */
+/** Refuses the command for all instances if Git would undo it for one. */
 async function checkAll(
   { clusterApi, signal }: ClusterConnection,
   found: readonly Instance[],
-  buildPatch?: (instance: Instance) => object,
+  buildPatch: (instance: Instance) => object,
 ): Promise<void> {
   const writes = found.map((object) => ({
     resource: instances,
     object,
-    ...(buildPatch && { patch: buildPatch(object) }),
+    patch: buildPatch(object),
   }));
   if (writes.length > 1) await checkNotDeclared(clusterApi, writes, signal);
 }

@@ -86,7 +86,7 @@ export const releaseCopiesPhase: Phase = async (context) => {
     if (found?.metadata.uid === original.uid && found.spec.hold === run)
       await source.delete(resourceOf(found), found, status.requestedBy, {
         cause: 'Moved',
-        successor: `to ${copy.name} in ${place}`,
+        successor: `${copy.name} in ${place}`,
       });
   }
   status.copiedAt = status.passAt;

@@ -64,6 +64,13 @@ function listHost({ status }: types.Instance | types.StorageVolume, view: StoreV
     : [blocks(kinds.members, member.metadata)];
 }
 
+/** A rename takes over the disk of the former instance, and then deletes that itself. */
+function listFormer({ metadata, spec, status }: types.Instance, view: StoreView): readonly Need[] {
+  const former = view.get(kinds.instances, { ...metadata, name: spec.renamedFrom ?? '' });
+  const isPending = status?.imageDigest === undefined || former?.status?.renamedTo?.uid === metadata.uid;
+  return former !== undefined && isPending ? [uses(kinds.instances, former.metadata)] : [];
+}
+
 const ceph = blocks(kinds.cephClusters, { name: cephName });
 
 const implied = new Map<AnyResource, (object: never, view: StoreView) => readonly (Need | false)[]>([
@@ -101,6 +108,7 @@ const implied = new Map<AnyResource, (object: never, view: StoreView) => readonl
         blocks(kinds.profiles, { ...instance.metadata, name }),
       ),
       ...listHost(instance, view),
+      ...listFormer(instance, view),
     ],
   ],
   [

@@ -13,6 +13,7 @@ import {
   members,
   operations,
   profiles,
+  snapshots,
 } from '../../../src/api/generated/resources.ts';
 import { replicaModeLabel } from '../../../src/api/link/replica.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
@@ -83,7 +84,7 @@ describe('daemon: commands and controllers under Git', function () {
   }
   const readAll = async () =>
     Promise.all(
-      [instances, profiles, members].map(async (resource) =>
+      [instances, profiles, members, snapshots].map(async (resource) =>
         (await api.list(resource, {}, signal)).items.map(
           ({ metadata: { name, generation, annotations } }) => ({ name, generation, annotations }),
         ),
@@ -138,6 +139,7 @@ describe('daemon: commands and controllers under Git', function () {
     await api.create(gitRepositories, buildRepository(at('site'), { url: repository.url }), signal);
     assert.match(await syncNow(api, at('site')), /^Applied/);
     await Promise.all(['web', 'free'].map(untilReady));
+    assert.equal((await muster('snapshot free kept')).code, 0);
   });
   after(async () => {
     await cluster[Symbol.asyncDispose]();
@@ -149,6 +151,7 @@ describe('daemon: commands and controllers under Git', function () {
       /GitRepository default\/site declares spec.running of Instance web.* in web.yaml, set spec.running: false; or run "muster git suspend site -n default"/,
     'config set web limits.cpu=2': /in web.yaml, set spec.resources.cpus: 2/,
     'delete --force free web': /in web.yaml, remove the object/,
+    'delete --force free/kept web': /in web.yaml, remove the object/,
     'rename web shop': /in web.yaml, set metadata.name: shop and spec.renamedFrom: web/,
     'move web --target-project there': /in web.yaml, add \{.*"kind":"Transfer".*"targetNamespace":"there"/,
     'profile rename loose tight': /in web.yaml, set spec.profiles: \["default","tight"\]/,

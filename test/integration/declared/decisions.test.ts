@@ -25,6 +25,7 @@ const tools: Record<string, string[]> = {
   'a client-side apply': [],
   'a server-side apply': ['--server-side'],
   'a forced apply by Flux': ['--server-side', '--force-conflicts', '--field-manager=kustomize-controller'],
+  'a server-side apply by Helm': ['--server-side', '--force-conflicts', '--field-manager=helm'],
   'a client-side apply by Argo CD': ['--field-manager=argocd-controller'],
 };
 
@@ -159,13 +160,15 @@ describe("the API server: manifests and Muster's decisions", function () {
       });
 
       it('does not create a deleted object again until its manifest changes', async () => {
-        const manifest = build(instances, { spec: { image: 'a', resources: { cpus: 1 } } });
+        const manifest = build(instances, { spec: { image: 'a', resources: { cpus: 1, memory: '1Gi' } } });
         await apply(manifest);
-        await write(admin, instances, manifest, { spec: { description: 'by hand', resources: { cpus: 2 } } });
+        await write(admin, instances, manifest, {
+          spec: { description: 'by hand', resources: { cpus: 2, memory: null } },
+        });
         await controller.delete(
           instances,
           manifest.metadata,
-          { tombstone: { cause: 'Renamed', successor: 'to web' } },
+          { tombstone: { cause: 'Renamed', successor: 'web' } },
           signal,
         );
         const relabelled = { ...manifest, metadata: { ...manifest.metadata, labels: { commit: '2' } } };
@@ -202,7 +205,7 @@ describe("the API server: manifests and Muster's decisions", function () {
         assert.deepEqual(warnings, []);
         await write(command, instances, manifest, { spec: { running: false } });
         await command.delete(instances, manifest.metadata, { isDryRun: true }, signal);
-        const name = /Flux|Argo CD/.exec(tool)?.[0] ?? 'kubectl apply';
+        const name = /Flux|Argo CD|Helm/.exec(tool)?.[0] ?? 'kubectl apply';
         assert.match(
           warnings[0],
           new RegExp(`^${name} .* declares spec.running of Instance o\\d+, and undoes this`),
@@ -246,6 +249,30 @@ describe("the API server: manifests and Muster's decisions", function () {
     assert.equal(await modeOf(site('standby')), 'leader');
     await applyAs('first', namespaces, site('standby'));
     assert.equal(await modeOf(site('standby')), 'standby');
+  });
+
+  it('keeps a failover from the patches of Helm 3, and from Argo CD after kubectl has applied the same manifest', async () => {
+    const demote = (fieldManager: string) =>
+      write(admin, namespaces, site('standby'), site('standby'), { fieldManager });
+    for (const first of ['helm', 'helm-controller', 'kubectl']) {
+      count += 1;
+      const manifest = JSON.stringify(site('standby'));
+      if (first === 'kubectl') await kubectl.run(['apply', '--validate=false', '-f', '-'], manifest);
+      else await admin.create(namespaces, site('standby'), signal, { fieldManager: first });
+      await promote(controller, site('standby'));
+      await demote(first === 'kubectl' ? 'argocd-controller' : first);
+      assert.equal(await modeOf(site('standby')), 'leader', first);
+    }
+  });
+
+  it('does not create a renamed VM again from Helm, which owns the fields that admission has added', async () => {
+    const manifest = build(instances, { spec: { image: 'a', type: 'virtual-machine' } });
+    await admin.create(instances, manifest, signal, { fieldManager: 'helm' });
+    await controller.delete(instances, manifest.metadata, { tombstone: { cause: 'Renamed' } }, signal);
+    await assert.rejects(
+      admin.create(instances, manifest, signal, { fieldManager: 'helm' }),
+      /it was renamed/,
+    );
   });
 
   it("lets the manifest win after a user's edit, and once the record is removed", async () => {

@@ -263,6 +263,38 @@ describe('manifests: pruning', function () {
     await site.untilGone(secret, network, binding);
   });
 
+  it('revokes the other subjects of the binding that the repository needs, and applies the revert', async () => {
+    await begin('admin');
+    const account = { kind: 'ServiceAccount', name: 'git', namespace };
+    const user = { apiGroup: rbac, kind: 'User', name: 'leaver' };
+    const binding = { ...buildBinding('shared'), subjects: [account, user] };
+    const readSubjects = async () => ((await site.get(binding)) as typeof binding | undefined)?.subjects;
+    await add(binding);
+    await remove(binding);
+    assert.deepEqual(await readSubjects(), [account]);
+    await add(binding);
+    assert.deepEqual(await readSubjects(), [account, user]);
+  });
+
+  it('leaves the former instance to a rename, and keeps the renamed one after a revert', async () => {
+    await begin('admin', { prune: 'All' });
+    const web = buildInstance('web');
+    const shop = buildInstance('shop', { renamedFrom: 'web' });
+    await add(web);
+    await untilReady('web');
+    await repository.push({ ...asFiles([web], false), ...asFiles([shop], true) });
+    await site.untilGone(web);
+    await untilReady('shop');
+
+    await repository.push({ ...asFiles([web], true), ...asFiles([shop], false) });
+    assert.deepEqual(await readReasons(), [
+      'Instance shop: it has the disk of web, whose manifest is back; set spec.renamedFrom: shop there to rename it back',
+    ]);
+    await add(buildInstance('web', { renamedFrom: 'shop' }));
+    await site.untilGone(shop);
+    await untilReady('web');
+  });
+
   it('does not name a user of an object that the ServiceAccount may not read', async () => {
     await begin('admin');
     const rules = [{ apiGroups: [''], resources: ['secrets'], verbs: ['*'] }];
