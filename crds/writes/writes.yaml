@@ -257,7 +257,7 @@ defaults:
 # The same manifest does not create these objects again.
 tombstones:
   Renamed: { was: renamed, kinds: [Instance, Member, Snapshot] }
-  Moved: { was: moved, kinds: [Instance, StorageVolume] }
+  Moved: { was: moved, kinds: [Instance, Snapshot, StorageVolume] }
   MemberRemoved: { was: removed from the cluster, kinds: [CephDisk, Member] }
   Finished: { was: deleted after it had finished, kinds: [BackupRestore, Operation] }
   Revoked: { was: used up or revoked, kinds: [Secret], isPermanent: true }

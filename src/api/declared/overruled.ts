@@ -49,7 +49,9 @@ export function describeOverruled(object: KubernetesObject, { path, cause }: Ove
   // A whole spec or Secret may hold values that the reader of this text may not see. The fields that are listed by name do not.
   const isListed =
     paths[object.kind]?.some((one) => one.length >= path.length && overlaps(one, path)) === true;
-  const edit = describeEdit(path, value, { showsValue: isListed || typeof value === 'boolean' });
+  const edit = describeEdit(path, value, {
+    showsValue: isListed || ['boolean', 'number'].includes(typeof value),
+  });
   return `${field} was ${value === undefined ? 'cleared' : 'set'} by ${by}; to agree, ${edit}`;
 }
 

@@ -48,7 +48,7 @@ export type TombstoneCause = 'Renamed' | 'Moved' | 'MemberRemoved' | 'Finished' 
 
 export const tombstoneRules: ReadonlyMap<string, TombstoneRule> = new Map<string, TombstoneRule>([
   ["Renamed",{"was":"renamed","kinds":["Instance","Member","Snapshot"]}],
-  ["Moved",{"was":"moved","kinds":["Instance","StorageVolume"]}],
+  ["Moved",{"was":"moved","kinds":["Instance","Snapshot","StorageVolume"]}],
   ["MemberRemoved",{"was":"removed from the cluster","kinds":["CephDisk","Member"]}],
   ["Finished",{"was":"deleted after it had finished","kinds":["BackupRestore","Operation"]}],
   ["Revoked",{"was":"used up or revoked","kinds":["Secret"],"isPermanent":true}],

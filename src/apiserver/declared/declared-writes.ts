@@ -17,13 +17,14 @@ import type { ResourceContext } from '../verbs/resource-context.ts';
 import { readClientSideManifest } from './declarations.ts';
 import { findDeletingRequest } from './deleting-requests.ts';
 import { keepDeclaredDefaults } from './find-conflicts.ts';
-import { guardDeletion, guardEdit, type Guard } from './guard-commands.ts';
+import { describeObject, guardDeletion, guardEdit, type Guard } from './guard-commands.ts';
 import { identifyRole, identifyWriter, type Sender, type SentWrite, type Writer } from './identify-writer.ts';
 import { keepDecisions } from './keep-decisions.ts';
 import { recordDecisions, withDecisions } from './record-decisions.ts';
 import { holds, readRecords, withRecords } from './record.ts';
 import { reportUnlistedWrites } from './report-unlisted-writes.ts';
 import {
+  buildDeletionTombstones,
   buildTombstoneWrite,
   checkCreation,
   checkUpdate,
@@ -59,7 +60,10 @@ export function prepareDeclaredUpdate(
       input,
       type,
     });
-    for (const record of repeated) context.exchange.warnings.add(describeOverruled(asObject(stored), record));
+    for (const record of repeated)
+      context.exchange.warnings.add(
+        `${describeObject(stored)}: ${describeOverruled(asObject(stored), record)}`,
+      );
     // A manifest that was saved with "get -o yaml" must not own the record.
     return { ...kept, writer, input: self.operation === 'Apply' ? withRecords(kept.input, []) : kept.input };
   }
@@ -76,6 +80,11 @@ export function finishDeclaredUpdate(
   { stored, object }: { readonly stored: JsonObject; readonly object: JsonObject },
 ): JsonObject {
   if (isExempt(context.info.subresource)) return object;
+  const [before, sent] = [stored, object].map((one) => metadataOf(one).annotations?.[overruledAnnotation]);
+  if (sent !== undefined && sent !== before)
+    context.exchange.warnings.add(
+      `the annotation ${overruledAnnotation} is not changed: it can only be removed`,
+    );
   if (records.length === 0 && !isDeclared(asObject(stored))) return withRecords(object, []);
   const view = viewStore(deps.store);
   if (role === 'manifest')
@@ -92,8 +101,12 @@ export function finishDeclaredUpdate(
   const guard = { view, role, warnings: context.exchange.warnings };
   guardRequest(deps, guard, { kind: context.kind, stored, object });
   const conflicts = guardEdit(guard, change, records);
-  const isDismissed = metadataOf(object).annotations?.[overruledAnnotation] === undefined;
-  return withDecisions(view, { writer: 'command', object, before: isDismissed ? [] : records, conflicts });
+  return withDecisions(view, {
+    writer: 'command',
+    object,
+    before: sent === undefined ? [] : records,
+    conflicts,
+  });
 }
 
 export interface DeclaredCreation {
@@ -127,7 +140,9 @@ export function finishDeclaredCreation(
   const former = removal && deps.store.get(removal.key);
   const burial = { cause: 'Renamed', successor: metadataOf(object).name };
   const tombstone =
-    former === undefined ? noCompanions : buildTombstoneWrite(deps, kind, kind.codec.decode(former), burial);
+    former === undefined
+      ? noCompanions
+      : buildTombstoneWrite(deps, kind, [kind.codec.decode(former)], burial);
   return {
     object: withRecords(object, []),
     conditions: [...conditions, ...tombstone.conditions],
@@ -142,12 +157,7 @@ export function prepareDeclaredDeletion(
   stored: JsonObject,
 ): Companions {
   const { kind, exchange } = sender;
-  if (
-    exchange === undefined ||
-    metadataOf(stored).deletionTimestamp !== undefined ||
-    !isDeclared(asObject(stored))
-  )
-    return noCompanions;
+  if (exchange === undefined || metadataOf(stored).deletionTimestamp !== undefined) return noCompanions;
   const role = identifyRole(sender);
   if (role === 'command') {
     const guard = { view: viewStore(deps.store), role, warnings: exchange.warnings };
@@ -158,7 +168,7 @@ export function prepareDeclaredDeletion(
   const [cause = '', successor] = header
     .split(' ', 2)
     .map((word) => sanitizeAndTruncateLine(unescape(word), 400));
-  return buildTombstoneWrite(deps, kind, stored, { cause, successor });
+  return buildDeletionTombstones(deps, kind, stored, { cause, successor });
 }
 
 function guardRequest(
@@ -172,7 +182,7 @@ function guardRequest(
 ): void {
   const request = findDeletingRequest(write.stored, write.object);
   if (request === undefined) return;
-  const { target, edit } = request;
+  const { target, edit, successor } = request;
   const { group, version } = write.kind.served;
   const kind = target === undefined ? write.kind : registry.find(group, version, target.resource.plural);
   const entry = kind && store.get(storageKey(kind.prefix, { ...metadataOf(write.object), ...target }));
@@ -180,6 +190,7 @@ function guardRequest(
   guardDeletion(guard, {
     stored: kind.codec.decode(entry),
     type: typeOfObject(kind.served.schema),
+    successor,
     // Without an edit of its own, the request only prepares a deletion that the command sends next.
     ...(edit !== undefined && { edit, isRequest: true }),
   });

@@ -13,6 +13,8 @@ export interface DeletingRequest {
   readonly target?: { readonly resource: Resource<KubernetesObject>; readonly name: string };
   /** The edit of the manifests that has the same effect, if that is not just to remove the object. */
   readonly edit?: string;
+  /** The object that replaces it. The manifest has to get its spec, too. */
+  readonly successor?: JsonObject;
 }
 
 export function findDeletingRequest(
@@ -41,19 +43,23 @@ export function findDeletingRequest(
 }
 
 function findInNewObject(object: JsonObject): DeletingRequest | undefined {
-  const rename = (resource: Resource<KubernetesObject>, field: string): DeletingRequest | undefined => {
-    const name = asText(valueAt(object, ['spec', field]));
-    const edit = `set metadata.name: ${metadataOf(object).name} and spec.${field}: ${name}`;
-    return name === '' ? undefined : { target: { resource, name }, edit };
-  };
-  if (object['kind'] === instances.kind) return rename(instances, 'renamedFrom');
-  if (object['kind'] === snapshots.kind) return rename(snapshots, 'replaces');
+  const edit = `set metadata.name: ${metadataOf(object).name}`;
+  const [former = '', replaced = ''] = ['renamedFrom', 'replaces'].map((field) =>
+    asText(valueAt(object, ['spec', field])),
+  );
+  if (object['kind'] === instances.kind && former !== '')
+    return { target: { resource: instances, name: former }, edit, successor: object };
+  if (object['kind'] === snapshots.kind && replaced !== '')
+    return {
+      target: { resource: snapshots, name: replaced },
+      edit: `${edit} and set spec.replaces: "${replaced}"`,
+    };
   if (object['kind'] !== transfers.kind) return undefined;
   const { apiVersion, kind, metadata, spec } = object as unknown as Transfer; // validated before admission
   if (spec.mode !== 'Move' || spec.from !== undefined) return undefined;
   const manifest = JSON.stringify({ apiVersion, kind, metadata: { name: metadata.name }, spec });
   return {
     target: { resource: snapshotSources[spec.of.kind], name: spec.of.name },
-    edit: `add ${manifest}, and remove both once it has completed`,
+    edit: `add ${manifest}, and once it has completed, remove it and declare the object where it is then`,
   };
 }

@@ -69,16 +69,24 @@ export interface Deletion {
   readonly type: FieldType;
   /** The edit of the manifests that has the same effect, if that is not just to remove the object. */
   readonly edit?: string;
+  /** The object that replaces it. */
+  readonly successor?: JsonObject | undefined;
   /** Set if Muster deletes the object on request, so that it is not created again. */
   readonly isRequest?: boolean;
 }
 
 /** Throws if the deletion, or the request that leads to it, is refused. */
-export function guardDeletion(guard: Guard, { stored, type, edit, isRequest = false }: Deletion): void {
+export function guardDeletion(guard: Guard, deletion: Deletion): void {
+  const { stored, type, successor, isRequest = false } = deletion;
   if (metadataOf(stored).deletionTimestamp !== undefined) return;
-  for (const { manager } of listDeclarations(stored, type)) {
+  for (const { manager, values } of listDeclarations(stored, type)) {
     const reverter = findConcernedReverter(guard, stored, manager);
     if (reverter === undefined) continue;
+    const { edit = 'remove the object, and repeat this command if it is not pruned' } = deletion;
+    // A new object gets only what its manifest has, so the edit includes the settings that were made by hand.
+    const more =
+      successor &&
+      describeEdits({ stored: { spec: values['spec'] }, object: { spec: successor['spec'] }, type }, []);
     if (isRequest && (guard.role !== 'command' || reverter.sync === undefined))
       guard.warnings.add(
         `${reverter.name} declares ${describeObject(stored)}, which will be gone; update its manifest`,
@@ -86,7 +94,7 @@ export function guardDeletion(guard: Guard, { stored, type, edit, isRequest = fa
     else
       refuseOrWarn(guard, stored, {
         reverter,
-        edit: edit ?? 'remove the object, and repeat this command if it is not pruned',
+        edit: more === undefined ? edit : `${edit} and ${more}`,
         declares: '',
       });
   }
@@ -138,6 +146,6 @@ function describeEdits({ stored, object }: ObjectChange, conflicts: readonly Man
   return [...edits, ...(paths.length > maxEdits ? [`${paths.length - maxEdits} more`] : [])].join(' and ');
 }
 
-function describeObject(object: JsonObject): string {
+export function describeObject(object: JsonObject): string {
   return `${asText(object['kind'])} ${metadataOf(object).name}`;
 }

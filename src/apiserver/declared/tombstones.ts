@@ -3,9 +3,10 @@
 import { configMaps, namespaces, type ConfigMap } from '../../api/builtin.ts';
 import { notRecreatedCause } from '../../api/declared/refusals.ts';
 import { tombstoneRules } from '../../api/generated/own-writes.ts';
-import { instances } from '../../api/generated/resources.ts';
-import { musterGroup } from '../../api/meta.ts';
+import { instances, snapshots } from '../../api/generated/resources.ts';
+import { musterGroup, musterVersion } from '../../api/meta.ts';
 import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { isJsonObject, parseJson, valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionResult, WriteDeps } from '../admission/admission-rule.ts';
 import { viewStore, type StoreView } from '../admission/store-view.ts';
@@ -36,22 +37,53 @@ const dataKey = 'tombstones.json';
 const limits = { count: 500, chars: 500_000 };
 const buriedKinds = new Set(tombstoneRules.values().flatMap(({ kinds }) => kinds));
 
-/** Returns the write that stores the object's tombstone with its deletion. An object without a manifest needs none. */
+/** Returns the write that stores the tombstones of objects of one namespace. An object without a manifest needs none. */
 export function buildTombstoneWrite(
+  deps: TombstoneDeps,
+  kind: ResourceKind,
+  objects: readonly JsonObject[],
+  burial: Burial,
+): Companions {
+  const [first] = objects;
+  const isListed = tombstoneRules.get(burial.cause)?.kinds.includes(kind.served.kind) === true;
+  if (first === undefined || !isListed || !mayBeBuried(kind)) return noCompanions;
+  const added = objects.flatMap((stored): Tombstone | [] => {
+    const manifests = listDeclarations(stored, typeOfObject(kind.served.schema)).map((one) =>
+      digestManifest(stored, one),
+    );
+    return manifests.length === 0 ? [] : { name: metadataOf(stored).name, ...burial, manifests };
+  });
+  if (added.length === 0) return noCompanions;
+  const place = metadataOf(first);
+  const others = readTombstones(deps, kind, place).filter(
+    ({ name }) => !added.some((one) => one.name === name),
+  );
+  return writeTombstones(deps, kind, place, [...added, ...others]);
+}
+
+/** Also covers the object's Snapshots, which have gone with its disk, and whose manifests would take new ones. */
+export function buildDeletionTombstones(
   deps: TombstoneDeps,
   kind: ResourceKind,
   stored: JsonObject,
   burial: Burial,
 ): Companions {
-  if (tombstoneRules.get(burial.cause)?.kinds.includes(kind.served.kind) !== true || !mayBeBuried(kind))
-    return noCompanions;
-  const metadata = metadataOf(stored);
-  const manifests = listDeclarations(stored, typeOfObject(kind.served.schema)).map((one) =>
-    digestManifest(stored, one),
-  );
-  if (manifests.length === 0) return noCompanions;
-  const others = readTombstones(deps, kind, metadata).filter(({ name }) => name !== metadata.name);
-  return writeTombstones(deps, kind, metadata, [{ name: metadata.name, ...burial, manifests }, ...others]);
+  const own = buildTombstoneWrite(deps, kind, [stored], burial);
+  const snapshotKind = deps.registry.find(musterGroup, musterVersion, snapshots.plural);
+  if (snapshotKind === undefined || !Object.hasOwn(snapshotSources, kind.served.kind)) return own;
+  const { name, namespace } = metadataOf(stored);
+  const taken = viewStore(deps.store)
+    .list(snapshots, namespace)
+    .filter(({ spec: { of } }) => of.kind === kind.served.kind && of.name === name)
+    .map((one) => ({ ...one }));
+  const theirs = buildTombstoneWrite(deps, snapshotKind, taken, {
+    ...burial,
+    successor: `a snapshot of ${burial.successor ?? ''}`,
+  });
+  return {
+    companions: [...own.companions, ...theirs.companions],
+    conditions: [...own.conditions, ...theirs.conditions],
+  };
 }
 
 interface Write {

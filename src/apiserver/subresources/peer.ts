@@ -59,7 +59,7 @@ export async function patchPeerNameAndAddress(
         { kind: 'put', key, value: kind.codec.encode(object) },
       ] as const;
       const { revision } = entry;
-      const tombstone = buildTombstoneWrite(deps, kind, member, {
+      const tombstone = buildTombstoneWrite(deps, kind, [member], {
         cause: 'Renamed',
         successor: next.name,
       });

@@ -140,6 +140,7 @@ describe('daemon: commands and controllers under Git', function () {
     assert.match(await syncNow(api, at('site')), /^Applied/);
     await Promise.all(['web', 'free'].map(untilReady));
     assert.equal((await muster('snapshot free kept')).code, 0);
+    await api.mergePatch(instances, at('web'), { spec: { description: 'by hand' } }, {}, signal);
   });
   after(async () => {
     await cluster[Symbol.asyncDispose]();
@@ -152,7 +153,8 @@ describe('daemon: commands and controllers under Git', function () {
     'config set web limits.cpu=2': /in web.yaml, set spec.resources.cpus: 2/,
     'delete --force free web': /in web.yaml, remove the object/,
     'delete --force free/kept web': /in web.yaml, remove the object/,
-    'rename web shop': /in web.yaml, set metadata.name: shop and spec.renamedFrom: web/,
+    'rename web shop':
+      /in web.yaml, set metadata.name: shop and set spec.description: "by hand" and set spec.renamedFrom: "web"/,
     'move web --target-project there': /in web.yaml, add \{.*"kind":"Transfer".*"targetNamespace":"there"/,
     'profile rename loose tight': /in web.yaml, set spec.profiles: \["default","tight"\]/,
     'cluster evacuate n1 --force --yes': /in n1.yaml, set spec.evacuated: true/,
@@ -247,6 +249,8 @@ describe('daemon: commands and controllers under Git', function () {
       'next.yaml': build('Instance', 'next', { image: 'busybox', running: false, boot: { after: ['old'] } }),
     });
     await Promise.all(['old', 'mover'].map(untilReady));
+    await push({ 'first.yaml': build('Snapshot', 'old.first', { of: { kind: 'Instance', name: 'old' } }) });
+    await until(snapshots, at('old.first'), (one) => isTrue(one?.status, 'Ready'));
     await push({
       'new.yaml': build('Instance', 'new', { image: 'busybox', renamedFrom: 'old' }),
       'move.yaml': build('Transfer', 'move', {
@@ -256,10 +260,12 @@ describe('daemon: commands and controllers under Git', function () {
       }),
     });
     for (const name of ['old', 'mover']) await until(instances, at(name), (found) => found === undefined);
+    await until(snapshots, at('old.first'), (found) => found === undefined);
     assert.deepEqual(await listOverruled(), [
       'Instance default/mover  NotRecreated',
       'Instance default/next spec.boot.after Rename',
       'Instance default/old  NotRecreated',
+      'Snapshot default/old.first  NotRecreated',
     ]);
     assert.deepEqual(
       [
@@ -270,6 +276,7 @@ describe('daemon: commands and controllers under Git', function () {
       [undefined, undefined, ['new']],
     );
     await push({
+      'first.yaml': undefined,
       'old.yaml': undefined,
       'mover.yaml': undefined,
       'move.yaml': undefined,
