@@ -151,16 +151,16 @@ describe('cluster: what earlier commits have stored', function () {
     );
   });
 
-  it('keeps the overruled field and the tombstone of 201283b4', async () => {
+  it('keeps the overruled field and the tombstone of afc40a17', async () => {
     await host.run(
-      `tar --numeric-owner --xattrs --xattrs-include='*' -xf 201283b4/member.tar.xz; start_member`,
+      `tar --numeric-owner --xattrs --xattrs-include='*' -xf afc40a17/member.tar.xz; start_member`,
     );
     const apply = 'kubectl apply --server-side --force-conflicts -f';
     await expectOutput(
-      `${apply} 201283b4/site.json -o jsonpath='{.metadata.labels.muster\\.dev/replica-mode}'`,
+      `${apply} afc40a17/site.json -o jsonpath='{.metadata.labels.muster\\.dev/replica-mode}'`,
       'leader',
     );
-    await assert.rejects(host.run(`${apply} 201283b4/once.json`), /deleted after it had finished/);
+    await assert.rejects(host.run(`${apply} afc40a17/once.json`), /deleted after it had finished/);
   });
 
   it('restores muster-backup/1', async () => {
