@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 
 import { configMaps } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { clusters, gitRepositories } from '../../../src/api/generated/resources.ts';
+import {
+  backupSchedules,
+  clusters,
+  gitRepositories,
+  replicators,
+} from '../../../src/api/generated/resources.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
@@ -12,10 +18,28 @@ import { buildConfigMap, buildRepository, makeTenant, syncNow } from '../../supp
 const { signal } = new AbortController();
 const at = (name: string) => ({ name, namespace: 'shop' });
 
+/** Applies a BackupSchedule and a Replicator as another tool would, and returns what the restore holds back. */
+async function applyCopies(api: ClusterApi) {
+  const { apiVersion } = replicators;
+  const options = { fieldManager: 'pipeline', isForced: true };
+  const nightly = { schedule: '0 3 1 1 *', suspend: false, member: 'n1', to: '/nonexistent' };
+  const schedule = { apiVersion, kind: 'BackupSchedule', metadata: { name: 'nightly' }, spec: nightly };
+  const replicator = {
+    apiVersion,
+    kind: 'Replicator',
+    metadata: at('safe'),
+    spec: { cluster: 'rome', schedule: '0 3 1 1 *' },
+  };
+  return {
+    suspend: (await api.apply(backupSchedules, schedule, options, signal)).spec.suspend,
+    schedule: (await api.apply(replicators, replicator, options, signal)).spec.schedule,
+  };
+}
+
 describe('daemon: the Git repositories of a restored store', function () {
   this.timeout(90_000);
 
-  it('are suspended and reported until they are resumed', async () => {
+  it('are suspended and reported until they are resumed, and no manifest resumes backups or replication', async () => {
     await using server = await startGitServer();
     await using cluster = await DaemonCluster.create();
     const muster = (directory: string, line: string) =>
@@ -33,6 +57,7 @@ describe('daemon: the Git repositories of a restored store', function () {
     await repository.commit({ 'a.yaml': buildConfigMap('a') });
     await before.create(gitRepositories, buildRepository(at('main'), { url: repository.url }), signal);
     assert.match(await syncNow(before, at('main')), /^Applied/);
+    await applyCopies(before);
     const backup = cluster.dataDir('store.tar');
     assert.equal((await muster('n1', `backup store ${backup}`)).code, 0);
     const { address } = await cluster.config('n1');
@@ -54,6 +79,7 @@ describe('daemon: the Git repositories of a restored store', function () {
       /WARN +GitRepository shop\/main .*muster git resume main -n shop/,
     );
     assert.equal(await readValue(), '1');
+    assert.deepEqual(await applyCopies(api), { suspend: true, schedule: undefined });
 
     assert.equal((await muster('new', 'git resume main -n shop')).code, 0);
     assert.match(await syncNow(api, at('main')), /^Applied/);

@@ -456,7 +456,7 @@ describe('plan: on three members', function () {
       await succeed(kubectl, ['apply', '-f', '-'], format([buildSet('pool', '80Mi', { paused: true })]));
       assert.match(
         (await muster('rollout resume pool')).stderr,
-        /^Warning: Instance pool-0, pool-1: the root disk/,
+        /^Warning: Instance pool-0, pool-1: the root disk/m,
       );
     });
 
