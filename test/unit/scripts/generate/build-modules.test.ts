@@ -9,6 +9,7 @@ import {
   buildReferencesModule,
   listReferenceFields,
 } from '../../../../scripts/generate/build-references-module.ts';
+import { buildRemovalRulesModule } from '../../../../scripts/generate/build-removal-rules-module.ts';
 import type { KindDefinition, Schema } from '../../../../scripts/generate/kind-definition.ts';
 import { root } from '../../../../scripts/root.ts';
 
@@ -22,6 +23,7 @@ describe('scripts/generate', () => {
       await readFile(join(root, 'crds/writes/writes.yaml'), 'utf8'),
       listReferenceFields(kinds),
     );
+    modules.set('removal-rules.ts', buildRemovalRulesModule(kinds));
     modules.set('own-writes.ts', buildOwnWritesModule(ownWrites));
     assert.deepEqual(await findStaleModules(modules, join(root, 'src/api/generated')), []);
   }).timeout(60_000);
