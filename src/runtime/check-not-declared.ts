@@ -11,6 +11,8 @@ export interface PlannedWrite {
   readonly object: KubernetesObject;
   /** A merge patch. Absent for a deletion. */
   readonly patch?: object;
+  /** As in the real deletion, because the dry run's Warning says whether it can be undone. */
+  readonly purge?: boolean | undefined;
 }
 
 /** Throws the refusal of the first write that a sync would undo. Changes nothing. */
@@ -19,12 +21,12 @@ export async function checkNotDeclared(
   writes: readonly PlannedWrite[],
   signal: AbortSignal,
 ): Promise<void> {
-  for (const { resource, object, patch } of writes) {
+  for (const { resource, object, patch, purge } of writes) {
     const { metadata } = object;
     if (metadata.annotations?.[manifestAnnotation] === undefined) continue;
     const trial =
       patch === undefined
-        ? clusterApi.delete(resource, metadata, { isDryRun: true }, signal)
+        ? clusterApi.delete(resource, metadata, { isDryRun: true, purge }, signal)
         : clusterApi.mergePatch(resource, metadata, patch, { isDryRun: true }, signal);
     await trial.catch((error: unknown) => {
       if (findCause(error, declaredElsewhereCause) !== undefined) throw error;

@@ -110,7 +110,7 @@ export async function deleteInstances(
   }
   const deletions = [
     ...taken.map((object) => ({ resource: snapshots, object })),
-    ...found.map((object) => ({ resource: instances, object })),
+    ...found.map((object) => ({ resource: instances, object, purge })),
   ];
   if (deletions.length > 1) await checkNotDeclared(clusterApi, deletions, signal);
   for (const snapshot of taken) await removeSnapshot(connection, snapshot);
