@@ -18,12 +18,7 @@ import { decodeStoredManagers } from '../managed-fields/manager.ts';
 import { encodeSorted } from '../managed-fields/sets/encode-sorted.ts';
 import { emptySet, union, type FieldSet } from '../managed-fields/sets/field-set.ts';
 import { fieldElement } from '../managed-fields/sets/path-element.ts';
-import {
-  entriesOf,
-  typeOfStoredKey,
-  typeOfValue,
-  type FieldType,
-} from '../managed-fields/typed/field-type.ts';
+import { typeOfStoredKey, typeOfValue, type FieldType } from '../managed-fields/typed/field-type.ts';
 import { identifyItems, typeOfItem } from '../managed-fields/typed/list-items.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 
@@ -93,10 +88,11 @@ function pickFields(value: unknown, { children }: FieldSet, type: FieldType): un
   if (actual.kind === 'leaf') return value;
   if (actual.kind === 'map')
     return Object.fromEntries(
-      entriesOf(value).flatMap(([key]) => {
-        const below = children.get(fieldElement(key));
-        const member = ownProperty(asObject(value), key);
-        return below === undefined ? [] : [[key, pickFields(member, below, typeOfStoredKey(actual, key))]];
+      // Goes through the manager's fields, because a large map may have thousands of managers.
+      [...children].flatMap(([element, below]) => {
+        const key = element.slice(fieldElement('').length);
+        const member = element === fieldElement(key) ? ownProperty(asObject(value), key) : undefined;
+        return member === undefined ? [] : [[key, pickFields(member, below, typeOfStoredKey(actual, key))]];
       }),
     );
   return identifyItems(value, actual).flatMap((item) => {

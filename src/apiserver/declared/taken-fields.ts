@@ -52,7 +52,7 @@ function* findTaken(change: ObjectChange, declaration: Declaration, field: Field
   const { path, type, isPart } = field;
   const declared = valueAt(declaration.values, path);
   const after = valueAt(change.object, path);
-  if (declared === undefined || isDeepStrictEqual(valueAt(change.stored, path), after)) return;
+  if (declared === undefined) return;
   const actual = typeOfValue(type, declared);
   if (actual.kind === 'map' && isJsonObject(declared) && (isPart || isJsonObject(after))) {
     for (const [key] of entriesOf(declared))
@@ -61,7 +61,11 @@ function* findTaken(change: ObjectChange, declaration: Declaration, field: Field
         type: typeOfStoredKey(actual, key),
         isPart: false,
       });
-  } else if (wouldChange(declaration.manager, { declared, after, type })) yield path;
+    return;
+  }
+  // A map is compared by its declared keys only, because it may have thousands of managers.
+  if (isDeepStrictEqual(valueAt(change.stored, path), after)) return;
+  if (wouldChange(declaration.manager, { declared, after, type })) yield path;
 }
 
 function wouldChange(
