@@ -3,6 +3,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, snapshots } from '../api/generated/resources.ts';
 import { buildIdentityAnnotation } from '../api/identity.ts';
 import { defaultNamespace } from '../api/names.ts';
+import { isRenameSource } from '../api/placement/is-renamed-from.ts';
 import { keyInNamespaceOf } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
@@ -73,7 +74,7 @@ export function createRenameController(
         renamedFrom === undefined || imageDigest !== undefined
           ? undefined
           : instances.get(keyInNamespaceOf(stored, renamedFrom));
-      if (former === undefined) return undefined;
+      if (former === undefined || !isRenameSource(stored, former)) return undefined;
       if (former.status?.renamedTo === undefined) await advance(former, stored, signal);
       // Polled, because the instance with the former name has no reference to the new one that waits for it.
       return { recheckMs };

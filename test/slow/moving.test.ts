@@ -111,9 +111,11 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     await cluster().kubectl(['delete', 'snapshot/slip.before']);
   });
 
-  it('leaves a protected instance its disk, although the renamed object was created first', async () => {
-    await cluster().apply(buildInstance('early', { renamedFrom: 'kept' }));
+  it('leaves an instance its disk if it is protected after the renamed object was created', async () => {
+    await cluster().apply(buildInstance('kept', {}));
+    await cluster().apply(buildInstance('early', { renamedFrom: 'kept', profiles: ['default', 'later'] }));
     await cluster().apply(buildInstance('kept', { security: { protectedFromDeletion: true } }));
+    await muster('profile create later');
     await eventually('the reason', 60_000, async () =>
       assert.match(await cluster().kubectl(['get', 'events']), /RenameBlocked.*would delete instance kept/),
     );

@@ -53,7 +53,7 @@ export interface InstanceSpec {
   frozen?: boolean | undefined;
   from?: InstanceFrom | undefined;
   /**
-   * The name of an Instance in the same namespace whose root disk and snapshots this one takes over. That instance is stopped and then deleted, which requires permission to delete it. Used once. LXD: lxc rename.
+   * The name of an Instance in the same namespace whose root disk and snapshots this one takes over. That instance is stopped and then deleted, which requires permission to delete it. It must exist when this one is created; a later instance of that name is left alone. Used once. LXD: lxc rename.
    */
   renamedFrom?: string | undefined;
   /**

@@ -758,6 +758,17 @@ shares-profiles:
   meaning: >-
     `true`: it has copies of the Profiles of `default`.
 
+source:
+  part: annotation
+  setBy: internal
+  on: Instance, Transfer
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    `NAME/UID`: the object that had the name in `spec.renamedFrom`, or in `spec.of` of a move, when that request was
+    written. A later object of that name is left alone.
+
 standby:
   part: label
   setBy: internal

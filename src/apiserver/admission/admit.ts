@@ -13,6 +13,7 @@ import type {
 import { admitAttachments } from './attachments.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
+import { admitSourceBinding } from './bind-source.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitDisruptionClaim } from './claim.ts';
 import { admitCrd } from './definition.ts';
@@ -99,6 +100,7 @@ const rules: readonly AdmissionRule[] = [
   admitLiveTransfer,
   admitProtection,
   admitVolumeMove,
+  admitSourceBinding,
   admitRename,
   admitStaleRequest,
   admitRepeatedRequest,

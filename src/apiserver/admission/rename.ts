@@ -48,8 +48,8 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
 }
 
 /**
- * The new instance may be created long before the rename, even before the old one. So check again when the controller
- * starts the rename by setting `status.renamedTo`.
+ * The new instance may be created long before the rename. So check again when the controller starts the rename by setting
+ * `status.renamedTo`.
  */
 function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
   const before = stored as unknown as Instance; // validated before admission

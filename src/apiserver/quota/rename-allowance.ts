@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
+import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
 import type { CountedWrite } from './evaluate-write.ts';
@@ -13,10 +14,12 @@ import { instancePrefix } from './prefixes.ts';
  */
 export function beginsRename({ kind, object, place, stored }: CountedWrite, store: StoreReader): boolean {
   if (kind.prefix !== instancePrefix || stored !== undefined) return false;
-  const { spec } = object as unknown as Instance; // validated before admission
+  const successor = object as unknown as Instance; // validated before admission
+  const { spec } = successor;
   const former = viewStore(store).get(instances, { ...place, name: spec.renamedFrom ?? '' });
   if (former?.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined)
     return false;
+  if (!isRenameSource(successor, former)) return false;
   const fields = ['devices', 'profiles', 'resources', 'type'] as const;
   return fields.every((field) => isDeepStrictEqual(spec[field], former.spec[field]));
 }

@@ -1,5 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { isUnmodifiedReplica, findReplicaModeProblem } from '../../api/link/replica.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { isBoundTo, readSourceBinding } from '../../api/source-binding.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import {
   isReportedStopped,
@@ -24,6 +26,7 @@ export const planTransferPhase: Phase = async (context) => {
   const busy = status.sourceSince === undefined ? undefined : await findBusy(context, origin);
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
   const originals = await readOriginals(context, origin);
+  requireBoundSource(context, originals[0]?.found);
   // Nothing is copied from a replica that has not run since it was replicated, because its data may be older than the
   // data that it would overwrite.
   if (originals.some(({ found }) => isUnmodifiedReplica(found, status.sourceSince))) return 'Tidying';
@@ -36,6 +39,17 @@ export const planTransferPhase: Phase = async (context) => {
   if (spec.mode === 'Refresh') await requireUnmounted(context);
   return 'Preparing';
 };
+
+/** A move deletes its original, so it must not take a later object of the same name. */
+function requireBoundSource({ spec, stored }: TransferContext, found: KubernetesObject | undefined): void {
+  if (spec.mode !== 'Move' || spec.from !== undefined || found === undefined) return;
+  // An earlier release did not record when `spec.request` was written, so the Transfer's age says nothing then.
+  if (spec.request !== undefined && readSourceBinding(stored.metadata, spec.of.name) === undefined) return;
+  if (!isBoundTo(stored, found))
+    refuse(
+      `${describeSnapshotSource(spec.of)} is not the one that had that name when the move was requested; to move it, change spec.request`,
+    );
+}
 
 /** Returns an instance that may still write to the disks. A volume does not record its users, so all instances are checked. */
 async function findBusy(

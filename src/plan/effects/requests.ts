@@ -19,6 +19,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { restoresVolumes } from '../../api/operation.ts';
+import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
 import type { Resource } from '../../api/resource.ts';
 import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import type { Scenario } from '../scenario.ts';
@@ -147,7 +148,7 @@ function followRename(scenario: Scenario, successor: Instance, before: Instance 
   const name = successor.spec.renamedFrom;
   if (before !== undefined || name === undefined) return;
   const former = scenario.viewAfter().get(instances, { ...successor.metadata, name });
-  if (former === undefined) return;
+  if (former === undefined || !isRenameSource(successor, former)) return;
   const message = `renamed to ${successor.metadata.name}, which takes over its disk`;
   scenario.note(former, { type: 'Delete', message }, successor);
   if (isRunning(former)) scenario.note(former, buildRestartEffect('the rename'), successor);

@@ -29,6 +29,7 @@ import { parseKey, type ObjectName, type Resource } from '../../api/resource.ts'
 import { cephKeysSecret, cephName, usesManagedCeph } from '../../api/storage/ceph.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { formatRef, refOf } from '../../manifests/object-ref.ts';
+import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
 
 type AnyResource = Resource<KubernetesObject>;
 
@@ -65,10 +66,13 @@ function listHost({ status }: types.Instance | types.StorageVolume, view: StoreV
 }
 
 /** A rename takes over the disk of the former instance, and then deletes that itself. */
-function listFormer({ metadata, spec, status }: types.Instance, view: StoreView): readonly Need[] {
+function listFormer(successor: types.Instance, view: StoreView): readonly Need[] {
+  const { metadata, spec, status } = successor;
   const former = view.get(kinds.instances, { ...metadata, name: spec.renamedFrom ?? '' });
   const isPending = status?.imageDigest === undefined || former?.status?.renamedTo?.uid === metadata.uid;
-  return former !== undefined && isPending ? [uses(kinds.instances, former.metadata)] : [];
+  return former !== undefined && isPending && isRenameSource(successor, former)
+    ? [uses(kinds.instances, former.metadata)]
+    : [];
 }
 
 const ceph = blocks(kinds.cephClusters, { name: cephName });

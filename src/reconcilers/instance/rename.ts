@@ -4,7 +4,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { describeClaim, findDisruptionClaim } from '../../api/instance/claim.ts';
 import { snapshotFinalizer } from '../../api/names.ts';
 import { readEvacuationRecord } from '../../api/placement/evacuation.ts';
-import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
+import { isRenamedFrom, isRenameSource } from '../../api/placement/is-renamed-from.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
@@ -19,11 +19,17 @@ const maxNameLength = 253;
 
 /** Places an instance that takes over another one's disk on the member with that disk, regardless of its placement. */
 export const placeRenameTargetStep: Step<Draft<Instance>, RenameTargetDeps> = {
-  run({ metadata, spec: { renamedFrom }, status }, { getInstance }) {
+  run(draft, { getInstance }) {
+    const { metadata, status } = draft;
+    const { renamedFrom } = draft.spec;
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
     const former = getInstance(renamedFrom);
     if (former === undefined || isDeleting(former.metadata) || renamedFrom === metadata.name) {
       const message = `there is no other instance "${renamedFrom}" to rename; remove spec.renamedFrom to create this instance from its image`;
+      return blocked('InstanceNotFound', message, true);
+    }
+    if (!isRenameSource(draft, former)) {
+      const message = `the rename has failed: instance "${renamedFrom}" is not the one that had that name when the rename was requested; delete this instance, or remove spec.renamedFrom to create it from its image`;
       return blocked('InstanceNotFound', message, true);
     }
     const { member, renamedTo } = former.status ?? {};

@@ -3,6 +3,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { TransferSpec, TransferStatus } from '../../../src/api/generated/transfer.ts';
 import { replicaOfAnnotation, standbySinceAnnotation, transferLabel } from '../../../src/api/link/replica.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { sourceAnnotation } from '../../../src/api/source-binding.ts';
 import { namePassSnapshot } from '../../../src/controllers/transfer/snapshot-source-disks.ts';
 import { fetchDisks } from '../../../src/controllers/transfer/fetch-disks.ts';
 import {
@@ -103,6 +104,18 @@ describe('controllers: a Transfer', () => {
     assert.deepEqual(await tidyUp({ kind: 'Transfer', name: 'earlier' }), []);
     assert.deepEqual(await tidyUp(undefined), []);
   });
+
+  for (const [release, metadata] of [
+    ['this release', { annotations: { [sourceAnnotation]: 'web/gone' } }],
+    ['0.5.0', { creationTimestamp: '2026-01-01T00:00:00Z' }],
+  ] as const)
+    it(`does not move a later instance of the name in a request that ${release} stored`, async () => {
+      const later = buildInstance('web', { status: { member: 'n1', imageDigest: 'd' } });
+      Object.assign(later.metadata, { creationTimestamp: '2026-01-01T00:00:01Z' });
+      const context = buildTransferContext(move, {}, openSide([later]), openSide([]));
+      Object.assign(context.stored.metadata, metadata);
+      await assert.rejects(async () => planTransferPhase(context), /not the one that had that name/);
+    });
 
   const within = { of: web, targetNamespace: 'blue', mode: 'Move' } as const;
 

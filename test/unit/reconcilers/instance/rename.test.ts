@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
+import { sourceAnnotation } from '../../../../src/api/source-binding.ts';
 import {
   planRename,
   renameSnapshot,
@@ -58,6 +59,27 @@ describe('reconcilers/instance/rename', () => {
       assert.equal(planRename(from, to), want);
     });
   }
+
+  const later = '2026-01-01T00:00:01Z';
+  const bindings = [
+    ['takes the instance that it is bound to', 'web/old', later, true],
+    ['leaves alone a later instance than the one that it is bound to', 'web/gone', time, false],
+    ['leaves alone any instance if the name was free', 'web/', time, false],
+    ['takes an older instance if 0.5.0 stored the request', undefined, time, true],
+    ['leaves alone a later instance if 0.5.0 stored the request', undefined, later, false],
+  ] as const;
+  for (const [name, binding, createdAt, isTaken] of bindings)
+    it(name, async () => {
+      const [from, to] = [former(), heir()];
+      const annotations = binding === undefined ? {} : { [sourceAnnotation]: binding };
+      Object.assign(from.metadata, { creationTimestamp: createdAt });
+      Object.assign(to.metadata, { creationTimestamp: time, annotations });
+      assert.equal(planRename(from, to), isTaken ? 'promise' : undefined);
+      assert.match(
+        await runStep(placeRenameTargetStep, to, { getInstance: () => from }),
+        isTaken ? /^waiting: Renaming/ : /^blocked: InstanceNotFound/,
+      );
+    });
 
   const places = [
     ['goes to the disk that is promised to it', heir(), former(promised), /^settled$/, 'a'],
