@@ -5,6 +5,7 @@ import type { ImportStatus } from '../api/formats/export-index.ts';
 import type { SnapshotOf } from '../api/generated/snapshot.ts';
 import { musterGroup } from '../api/meta.ts';
 import { longestDiskWorkMs, streamStallMs } from '../api/storage/disk-work.ts';
+import { operationUserExtraKey } from '../api/operation.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import type {
   StreamedSubresource,
@@ -53,7 +54,10 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
     find: (subject) => ({ name: subject }),
     async handle(asked) {
       const { namespace = '', object, connectAsUser, stopping: lasting } = asked;
-      const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside: connectAsUser };
+      // An export writes only its temporary snapshots, which are Muster's own as those of an Operation are.
+      const extra = name === 'export' ? { [operationUserExtraKey]: ['true'] } : undefined;
+      const connectInside = () => connectAsUser(extra);
+      const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside };
       const clusterApi = createClusterApi(endpoint);
       using deadline = createDeadline(deps.clock, longestDiskWorkMs, `serving an ${name}`, asked.signal);
       const client = { clusterApi, endpoint, namespace, lasting, signal: deadline.signal };

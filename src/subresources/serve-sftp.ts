@@ -108,7 +108,7 @@ export async function requireVerb(
   };
   const apiVersion = 'authorization.k8s.io/v1';
   const { status } = await requestOnce<{ readonly status: { readonly allowed: boolean } }>(
-    { server: 'https://localhost', caPem: '', connectInside: connectAsUser },
+    { server: 'https://localhost', caPem: '', connectInside: () => connectAsUser() },
     {
       method: 'POST',
       path: `/apis/${apiVersion}/selfsubjectaccessreviews`,

@@ -10,6 +10,9 @@ import { nameSnapshotOf, standbyLabel } from '../storage/snapshot-names.ts';
 /** A snapshot label with the name of the set that deletes the snapshot when its rollout ends. */
 export const rolloutSnapshotLabel = 'muster.dev/rollout-of';
 
+/** A label on the Snapshots that count against no quota. The API accepts it only from Muster itself. */
+export const temporaryLabel = 'muster.dev/temporary';
+
 interface Rules {
   /** Begins the name of each Snapshot. Members and linked clusters of earlier releases rely on it. */
   readonly prefix: string;
@@ -20,21 +23,23 @@ interface Rules {
   readonly days?: number;
   /** Runs the commands in `spec.backup`. */
   readonly hasHooks?: true;
+  /** The Snapshots belong to the user, and count against a quota. */
+  readonly isLasting?: true;
 }
 
-const purposes = {
+export const capturePurposes = {
   backup: { prefix: 'backup-tmp', label: backupLabel, days: 8, hasHooks: true },
   copy: { prefix: 'copy', days: 8 },
   export: { prefix: 'export', annotations: { [exportedAnnotation]: 'true' }, days: 8 },
   publish: { prefix: 'publish', days: 8 },
   rollout: { prefix: 'rollout', label: rolloutSnapshotLabel },
-  schedule: { prefix: 'auto' },
+  schedule: { prefix: 'auto', isLasting: true },
   standby: { prefix: 'standby', label: standbyLabel },
   transfer: { prefix: 'transfer', label: transferLabel, days: 14 },
 } satisfies Record<string, Rules>;
 
 export interface CaptureName {
-  readonly purpose: keyof typeof purposes;
+  readonly purpose: keyof typeof capturePurposes;
   /** Tells this capture from others of the same disk. A new leader must find the same one. */
   readonly id: string;
 }
@@ -49,13 +54,14 @@ export interface CaptureRequest extends CaptureName {
 }
 
 export function nameCapture({ purpose, id }: CaptureName, of: SnapshotOf): string {
-  return nameSnapshotOf(of, `${purposes[purpose].prefix}-${id}`);
+  return nameSnapshotOf(of, `${capturePurposes[purpose].prefix}-${id}`);
 }
 
 /** Builds the capture of one instance or volume. A member takes it as a group of one. */
 export function buildCapture(request: CaptureRequest, { kind, name }: SnapshotOf): Snapshot {
   const { purpose, namespace, owner = '', nowMs, spec } = request;
-  const { label, annotations, days }: Rules = purposes[purpose];
+  const { label, annotations, days, isLasting }: Rules = capturePurposes[purpose];
+  const labels = { ...(label !== undefined && { [label]: owner }), [temporaryLabel]: 'true' };
   const of = { kind, name };
   return {
     apiVersion: snapshots.apiVersion,
@@ -63,7 +69,7 @@ export function buildCapture(request: CaptureRequest, { kind, name }: SnapshotOf
     metadata: {
       namespace,
       name: nameCapture(request, of),
-      ...(label !== undefined && { labels: { [label]: owner } }),
+      ...(isLasting === undefined && { labels }),
       ...(annotations && { annotations }),
     },
     spec: {
@@ -80,19 +86,23 @@ export function buildGroupCapture(
   disks: readonly SnapshotOf[],
 ): readonly Snapshot[] {
   const parts = disks.map((of) => buildCapture(request, of));
-  const { hasHooks }: Rules = purposes[request.purpose];
+  const { hasHooks }: Rules = capturePurposes[request.purpose];
   if (parts.length === 1 && hasHooks === undefined) return parts;
   const group = parts.map(({ metadata }) => metadata.name);
   return parts.map((part) => ({ ...part, spec: { ...part.spec, group } }));
 }
 
 function findRules({ labels = {} }: Snapshot['metadata']): Rules | undefined {
-  return Object.values<Rules>(purposes).find(({ label }) => label !== undefined && label in labels);
+  return Object.values<Rules>(capturePurposes).find(({ label }) => label !== undefined && label in labels);
 }
 
 /** Whether a backup, a rollout, a standby copy or a Transfer deletes the Snapshot when it ends. */
 export function isManagedSnapshot(metadata: Snapshot['metadata']): boolean {
   return findRules(metadata) !== undefined;
+}
+
+export function isTemporarySnapshot({ labels }: Pick<Snapshot['metadata'], 'labels'>): boolean {
+  return labels?.[temporaryLabel] !== undefined;
 }
 
 /** A user's own `spec.group` runs the commands in `spec.backup`, as a backup does. */

@@ -84,6 +84,7 @@ export const markRules: ReadonlyMap<string, MetadataKeyRules> = new Map<string, 
   ["muster.dev/taken-at",{"guard":"writer","copy":"drop","restore":"drop"}],
   ["muster.dev/taken-for",{"guard":"creator","copy":"drop","restore":"drop"}],
   ["muster.dev/template-hash",{"guard":"keeper","copy":"drop","restore":"drop"}],
+  ["muster.dev/temporary",{"guard":"writer","copy":"drop","restore":"drop"}],
   ["muster.dev/transfer",{"guard":"transfers","copy":"drop","restore":"drop"}],
   ["muster.dev/unaccepted",{"guard":"administrator","copy":"drop","restore":"keep"}],
 ]);

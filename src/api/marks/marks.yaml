@@ -839,6 +839,17 @@ template-hash:
   meaning: >-
     The version of its InstanceSet's template that it has.
 
+temporary:
+  part: label
+  setBy: internal
+  on: Snapshot
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    `true`: Muster took it for its own work and deletes it afterwards, so it counts against no quota. The API removes this label from
+    a Snapshot that a user creates, or whose expiry a user changes.
+
 transfer:
   part: label
   setBy: internal

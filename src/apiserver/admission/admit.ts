@@ -61,6 +61,7 @@ import {
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTemplateVersion } from './template-version.ts';
+import { admitTemporarySnapshot } from './temporary-snapshot.ts';
 import { admitTrashItem } from './trash-item.ts';
 import { markUnacceptedSettings } from './unaccepted.ts';
 import { admitFinishUpgrade } from './upgrade-hold.ts';
@@ -118,6 +119,7 @@ const rules: readonly AdmissionRule[] = [
   admitRestorePoint,
   admitTrashItem,
   admitSystemSnapshot,
+  admitTemporarySnapshot,
   admitSnapshotSettings,
   admitSpecRestore,
   admitCapturedVolumes,

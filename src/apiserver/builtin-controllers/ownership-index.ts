@@ -81,7 +81,7 @@ function readMetadata(entry: StoredEntry | undefined): Partial<ObjectMeta> {
 }
 
 /** Searching the bytes is far cheaper than decoding every object. A false positive costs only one extra check. */
-export function storedBytesInclude(entry: StoredEntry | undefined, text: string): boolean {
+export function storedBytesInclude(entry: Pick<StoredEntry, 'value'> | undefined, text: string): boolean {
   if (entry === undefined) return false;
   const { buffer, byteOffset, byteLength } = entry.value;
   return Buffer.from(buffer, byteOffset, byteLength).includes(text);

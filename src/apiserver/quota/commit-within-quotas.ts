@@ -93,8 +93,8 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
 }
 
 /**
- * Whether a full quota must allow this object: an Event, a TrashItem, a backup's temporary snapshot, or a snapshot that
- * replaces another in a rename.
+ * Whether a full quota must allow this object: an Event, a TrashItem, a snapshot that replaces another in a rename, or that
+ * of a backup by a member of release 0.5.0, which does not mark it as temporary.
  */
 function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
   if (prefix !== snapshotPrefix) return prefix === eventPrefix || prefix === prefixOf(trashItems);

@@ -7,7 +7,14 @@ import type { InstanceResource } from './compute-ledger.ts';
 import type { QuotaMeasure } from './quota-resource.ts';
 import { imagePrefix, instancePrefix, profilePrefix, volumePrefix } from './prefixes.ts';
 import { readUse } from './quotas.ts';
-import { quotaClaimOf, mayHoldData, sizeOf, type UsageIndex } from './usage-index.ts';
+import {
+  isTemporaryEntry,
+  weighEntry,
+  quotaClaimOf,
+  mayHoldData,
+  sizeOf,
+  type UsageIndex,
+} from './usage-index.ts';
 
 export interface CountedWrite {
   readonly kind: ResourceKind;
@@ -48,10 +55,12 @@ export function computeUsageChange(
   switch (measure.kind) {
     case 'count': {
       const before = usage.countOf(measure.prefix, namespace);
-      return describe(before, Number(stored === undefined && kind.prefix === measure.prefix));
+      const wasCounted = stored !== undefined && !isTemporaryEntry(stored.entry);
+      const isAdded = kind.prefix === measure.prefix && !wasCounted && !isTemporaryEntry(operation);
+      return describe(before, Number(isAdded));
     }
     case 'bytes':
-      return describe(usage.bytesOf(namespace), operation.value.length - (stored?.entry.value.length ?? 0));
+      return describe(usage.bytesOf(namespace), weighEntry(operation) - weighEntry(stored?.entry));
     case 'images':
       return describe(readUse(measure, namespace, usage), kind.prefix === imagePrefix ? growthOf(write) : 0);
     case 'storage':

@@ -1,3 +1,4 @@
+import { isTemporarySnapshot, temporaryLabel } from '../../api/capture/build-capture.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { trashItems } from '../../api/generated/resources.ts';
@@ -5,13 +6,16 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { readBytes } from '../../api/placement/demand.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
+import type { JsonObject } from '../../base/json-object.ts';
+import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { ComputeLedger, type InstanceClaim, type ProfileClaim } from './compute-ledger.ts';
-import { instancePrefix, profilePrefix, quotaPrefix } from './prefixes.ts';
+import { instancePrefix, profilePrefix, quotaPrefix, snapshotPrefix } from './prefixes.ts';
 
-/** Each namespace's usage, at the revision of this member's cache. */
+/** Each namespace's usage, at the revision of this member's cache. Temporary snapshots are no part of it. */
 export interface UsageIndex {
   countOf(prefix: string, namespace: string): number;
   /** Returns the stored bytes of the namespace's objects, excluding quotas. */
@@ -19,6 +23,7 @@ export interface UsageIndex {
   /** The sum of `sizeOf` over its volumes or its images. */
   sizeOf(prefix: string, namespace: string): number;
   computeOf(namespace: string): ComputeLedger;
+  listTemporarySnapshots(namespace: string): readonly StoredEntry[];
   close(): void;
 }
 
@@ -32,13 +37,15 @@ const trashPrefix = prefixOf(trashItems);
 export function createUsageIndex(store: StoreReader): UsageIndex {
   const bytes = new Map<string, number>();
   const ledgers = new Map<string, ComputeLedger>();
+  const temporary = new Map<string, Map<string, StoredEntry>>();
   // Entries are immutable, so a sum decodes only those that have changed.
   const sizeOfEntry = memoize(({ value }: StoredEntry) => sizeOf(decodeStoredJson(value)));
   const weigh = (key: string, entry: StoredEntry | undefined, previous?: StoredEntry): void => {
     const namespace = namespaceOf(key);
     // Trash items do not count against the quota, because the members enforce a separate size limit on them.
     if (namespace === undefined || key.startsWith(quotaPrefix) || key.startsWith(trashPrefix)) return;
-    const more = (entry?.value.length ?? 0) - (previous?.value.length ?? 0);
+    const more = weighEntry(entry) - weighEntry(previous);
+    if (key.startsWith(snapshotPrefix)) noteSnapshot(temporary, namespace, key, entry);
     bytes.set(namespace, (bytes.get(namespace) ?? 0) + more);
     const ledger = ledgers.get(namespace);
     if (ledger !== undefined) noteClaim(ledger, key, entry);
@@ -47,6 +54,7 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
     clear() {
       bytes.clear();
       ledgers.clear();
+      temporary.clear();
     },
     put: weigh,
   });
@@ -54,8 +62,10 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
     close,
     countOf(prefix, namespace) {
       const { entries, remaining } = store.range(`${prefix}${namespace}/`, { limit: 1 });
-      return entries.length + remaining;
+      const free = prefix === snapshotPrefix ? temporary.get(namespace)?.size : undefined;
+      return entries.length + remaining - (free ?? 0);
     },
+    listTemporarySnapshots: (namespace) => [...(temporary.get(namespace)?.values() ?? [])],
     bytesOf: (namespace) => bytes.get(namespace) ?? 0,
     sizeOf: (prefix, namespace) =>
       store.range(`${prefix}${namespace}/`).entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0),
@@ -71,6 +81,32 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
       return ledger;
     },
   };
+}
+
+/** Returns the bytes with which a stored object counts. */
+export function weighEntry(entry: Pick<StoredEntry, 'key' | 'value'> | undefined): number {
+  return entry === undefined || isTemporaryEntry(entry) ? 0 : entry.value.length;
+}
+
+export function isTemporaryEntry(entry: Pick<StoredEntry, 'key' | 'value'>): boolean {
+  return (
+    entry.key.startsWith(snapshotPrefix) &&
+    storedBytesInclude(entry, `"${temporaryLabel}"`) &&
+    isTemporarySnapshot(metadataOf(decodeStoredJson(entry.value) as JsonObject)) // validated when it was stored
+  );
+}
+
+function noteSnapshot(
+  temporary: Map<string, Map<string, StoredEntry>>,
+  namespace: string,
+  key: string,
+  entry: StoredEntry | undefined,
+): void {
+  const own = temporary.get(namespace) ?? new Map<string, StoredEntry>();
+  if (entry !== undefined && isTemporaryEntry(entry)) own.set(key, entry);
+  else own.delete(key);
+  if (own.size === 0) temporary.delete(namespace);
+  else temporary.set(namespace, own);
 }
 
 /** `/registry/<group>/<plural>/<namespace>/<name>`; cluster-scoped objects have one segment less. */

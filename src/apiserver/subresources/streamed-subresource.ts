@@ -37,7 +37,7 @@ export interface SubresourceRequest {
   readonly query: URLSearchParams;
   readonly user: User;
   /** Opens an in-process connection to the API, whose requests are authorized, admitted and audited as those of `user`. */
-  readonly connectAsUser: () => Duplex;
+  readonly connectAsUser: (extra?: User['extra']) => Duplex;
   /** The sender's Session, on this member or on the one that forwarded the request. */
   readonly session?: { readonly name: string; readonly hasEnded: () => boolean } | undefined;
   /** Describes an error without the host's paths, for one that is sent after the response has begun. */

@@ -153,7 +153,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
     rest: info.rest,
     query: exchange.url.searchParams,
     user,
-    connectAsUser: () => deps.connectAs(user),
+    connectAsUser: (extra) => deps.connectAs(extra ? { ...user, extra: { ...user.extra, ...extra } } : user),
     describeFailure(error) {
       const message = describeError(error);
       return deps.hideHostPaths?.(message, exchange.url.pathname) ?? message;

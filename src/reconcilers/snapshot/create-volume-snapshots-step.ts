@@ -1,5 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
-import { isManagedSnapshot } from '../../api/capture/build-capture.ts';
+import { isManagedSnapshot, isTemporarySnapshot, temporaryLabel } from '../../api/capture/build-capture.ts';
 import {
   includesVolumeSnapshots,
   listCapturedVolumes,
@@ -50,16 +50,18 @@ export const createVolumeSnapshotsStep: Step<Draft<Snapshot>, VolumeSnapshotsDep
       status.capture = { volumes: names.map((name) => ({ name, snapshot: nameVolumeSnapshot(name, own) })) };
       return settled;
     }
+    const marks = isTemporarySnapshot(metadata) && { labels: { [temporaryLabel]: 'true' } };
     for (const { name, snapshot } of listCapturedVolumes(draft)) {
       if ((await read(snapshot, signal)) !== undefined) continue;
       const part = { of: { kind: 'StorageVolume', name }, group, partOf } as const;
-      await create({ apiVersion, kind, metadata: { namespace, name: snapshot }, spec: part }, signal).catch(
-        (error: unknown) => {
-          if (!isApiError(error, 'Forbidden', 'Invalid')) throw error;
-          const refusal = { status: 'False', reason: 'SnapshotRefused', message: error.message } as const;
-          setCondition(status, { type: volumesRequestedCondition, ...refusal }, nowMs());
-        },
-      );
+      await create(
+        { apiVersion, kind, metadata: { namespace, name: snapshot, ...marks }, spec: part },
+        signal,
+      ).catch((error: unknown) => {
+        if (!isApiError(error, 'Forbidden', 'Invalid')) throw error;
+        const refusal = { status: 'False', reason: 'SnapshotRefused', message: error.message } as const;
+        setCondition(status, { type: volumesRequestedCondition, ...refusal }, nowMs());
+      });
     }
     return settled;
   },

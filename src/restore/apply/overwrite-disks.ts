@@ -1,3 +1,4 @@
+import { temporaryLabel } from '../../api/capture/build-capture.ts';
 import { randomBytes } from 'node:crypto';
 import { isRestoreFinished, restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -191,7 +192,9 @@ export async function takeSnapshot(
   image?: Image,
 ): Promise<Snapshot> {
   const { apiVersion, kind } = snapshots;
-  const metadata = { name, namespace: job.user.namespace, annotations };
+  // A snapshot from an Image only delivers a disk.
+  const marks = image && { labels: { [temporaryLabel]: 'true' } };
+  const metadata = { name, namespace: job.user.namespace, annotations, ...marks };
   const snapshot = await createWithRestoreMarker(job, snapshots, { apiVersion, kind, metadata, spec });
   return waitUntil(job.own, snapshots, snapshot, async (seen) => {
     // Fail if the snapshot's Image is gone, because the snapshot would wait for hours while the instance stays stopped.
