@@ -113,6 +113,24 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Instance {{ $labels.namespace }}/{{ $labels.name }} has had an OOM kill, is short of memory or disk space, or has lost lxcfs.
+      - alert: MusterInstanceUnprotected
+        expr: max by (job, namespace, name) (muster_instance_protected) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Instance {{ $labels.namespace }}/{{ $labels.name }} lacks a standby copy, healing or snapshots that it asks for.
+      - alert: MusterInstanceSetUnprotected
+        expr: max by (job, namespace, name) (muster_instance_set_survivable) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: InstanceSet {{ $labels.namespace }}/{{ $labels.name }} would not survive the loss that it must survive.
+      - alert: MusterVolumeUnprotected
+        expr: max by (job, namespace, name) (muster_volume_protected) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The scheduled snapshots of volume {{ $labels.namespace }}/{{ $labels.name }} are not taken.
       - alert: MusterReplicatorLagging
         expr: max by (job, namespace, name) (muster_replicator_lagging + muster_replicator_failed) > 0
         for: 15m
@@ -125,6 +143,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The last run of {{ $labels.schedule }} has made no complete backup.
+      - alert: MusterBackupMissing
+        expr: max by (job, schedule) (muster_backup_missing) == 1
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The destination of {{ $labels.schedule }} cannot be listed, or has lost its newest complete backup.
       - alert: MusterBackupDrillFailed
         expr: max by (job, schedule) (muster_backup_drill_failed) == 1
         for: 5m

@@ -318,6 +318,21 @@ spec:
                       description: Its version in the bucket.
                       type: string
                       x-muster-ref: none
+                destination:
+                  description: What the schedule's member found when it last listed the destination.
+                  type: object
+                  properties:
+                    seenAt:
+                      description: When it listed the backups, renewed about every hour. Absent if the last attempt failed.
+                      type: string
+                      format: date-time
+                    remote:
+                      description: True for a bucket, and for a directory on NFS, SMB or CephFS. Any other is lost with the member's host.
+                      type: boolean
+                    problem:
+                      description: Why the destination cannot be listed, or that the newest complete backup is no longer there.
+                      type: string
+                      x-muster-ref: none
                 request:
                   description: The last spec.run that was handled.
                   type: string

@@ -2813,6 +2813,10 @@ spec:
                           description: The StoragePool of the root disk on that member.
                           type: string
                           x-muster-ref: { kind: StoragePool }
+                    check:
+                      description: Internal. When the controllers asked the copy's member to look for it, until that member has answered.
+                      type: string
+                      format: date-time
                     message:
                       description: Why that member could not fetch the next copy.
                       type: string
@@ -2828,6 +2832,10 @@ spec:
                           format: int64
                         at:
                           description: The copy contains all writes up to this time.
+                          type: string
+                          format: date-time
+                        seenAt:
+                          description: When its member last found all its disks. A copy that was not seen for 15 minutes does not count.
                           type: string
                           format: date-time
                         shutdown:

@@ -135,6 +135,22 @@ spec:
                         description: The time of the standby copy that it is healed from.
                         type: string
                         format: date-time
+                      backup:
+                        description: For one that is Down, the newest backup that has all its disks and outlasts the failure.
+                        type: object
+                        properties:
+                          id:
+                            description: The ID of that backup. Absent if there is none.
+                            type: string
+                            x-muster-ref: none
+                          takenAt:
+                            description: When that backup started.
+                            type: string
+                            format: date-time
+                          problem:
+                            description: Why a newer backup of the instance does not count.
+                            type: string
+                            x-muster-ref: none
                       stopped:
                         description: For Fail, true if the instance is not meant to run anyway.
                         type: boolean

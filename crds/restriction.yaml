@@ -144,6 +144,17 @@ spec:
                     Whether the content of snapshots may be downloaded, or published as an Image. Users who may change the
                     Restriction are exempt. Default false. LXD: restricted.backups.
                   type: boolean
+                standby:
+                  description: >-
+                    Whether instances may have standby copies, whose space counts against no quota. Default true. Requires feature
+                    level 7.
+                  type: boolean
+                standbyEverySeconds:
+                  description: >-
+                    The shortest spec.standby.everySeconds that an instance may have. Default: no limit. Requires feature level 7.
+                  type: integer
+                  format: int32
+                  minimum: 10
             status:
               description: What the controllers report.
               type: object

@@ -4,6 +4,12 @@ import { createdExpiredReason } from './declared/expired.ts';
 import type { Instance } from './generated/instance.ts';
 import type { Member } from './generated/member.ts';
 import type { Network } from './generated/network.ts';
+import type { StorageVolume } from './generated/storage-volume.ts';
+import {
+  describeMissingProtection,
+  findMissingProtection,
+  isProtectionUnderWay,
+} from './healing/missing-protection.ts';
 import { straysOf } from './healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
 import { listNetworkProblems } from './network/network-problems.ts';
@@ -57,7 +63,10 @@ export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary
 export function isProblem(object: KubernetesObject, nowMs: number): boolean {
   const { tone } = statusSummaryOf(object);
   if (tone !== 'busy') return tone === 'bad' || tone === 'warn';
+  const missing = object.kind === 'Instance' ? findMissingProtection(object as Instance) : undefined; // `kind` was checked
   const ready = findCondition({ conditions: listConditions(object) }, 'Ready');
+  if (missing !== undefined && ready?.status === 'True')
+    return nowMs - Date.parse(missing.lastTransitionTime) >= settlingMs;
   return (
     ready?.status === 'False' &&
     !mayStayUnready(object, ready) &&
@@ -90,6 +99,7 @@ function evaluate(object: KubernetesObject, nowMs: number): StatusSummary {
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
   if (kind === 'Network') return evaluateNetwork(object as Network); // `kind` was checked
   if (kind === 'BackupSchedule') return evaluateSchedule(object as BackupSchedule, nowMs); // `kind` was checked
+  if (kind === 'StorageVolume') return evaluateVolume(object as StorageVolume); // `kind` was checked
   if (kind !== 'Event') return evaluateConditions(listConditions(object));
   const { type, reason = '' } = object as Event; // `kind` was checked
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
@@ -123,9 +133,24 @@ function evaluateInstance(instance: Instance): StatusSummary {
   if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
   if (isUnplaceable(instance)) return { tone: 'warn', word, reason };
   if (tone !== 'good') return { tone: tone === 'idle' ? 'busy' : tone, word, reason };
+  const missing = findMissingProtection(instance);
+  if (missing !== undefined)
+    return {
+      tone: isProtectionUnderWay(instance) ? 'busy' : 'warn',
+      word,
+      reason: describeMissingProtection(missing),
+    };
   const waiting = findRestartReason(instance);
   if (waiting !== undefined) return { tone: 'warn', word, reason: waiting };
   return { tone: word === 'Running' ? 'good' : 'idle', word };
+}
+
+function evaluateVolume(volume: StorageVolume): StatusSummary {
+  const summary = evaluateConditions(listConditions(volume));
+  const missing = findMissingProtection(volume);
+  return summary.tone === 'good' && missing !== undefined
+    ? { ...summary, tone: 'warn', reason: missing.message }
+    : summary;
 }
 
 /** The instance stays Ready while its move fails. The failure is also reported during each retry, so that it does not flap. */
@@ -165,6 +190,8 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): StatusSummar
       word: lastRun.state,
       reason: lastRun.message,
     };
+  const { problem } = schedule.status?.destination ?? {};
+  if (problem !== undefined) return { tone: 'bad', word: 'Missing', reason: problem };
   if (isOverdue(schedule, nowMs))
     return {
       tone: 'bad',

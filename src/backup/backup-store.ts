@@ -30,6 +30,8 @@ export interface BackupStore {
   readonly hash?: (directory: string, file: string, signal: AbortSignal) => Promise<string | undefined>;
   /** Absent if the storage does not report its free space. */
   readonly measureFreeBytes?: () => Promise<number>;
+  /** Whether a directory is on another host. Absent for a bucket, which always is. */
+  readonly isRemote?: () => Promise<boolean>;
   /** Only a bucket has versions. */
   readonly versions?: VersionedStore;
 }

@@ -11,6 +11,8 @@ const bufferBytes = 1024 * 1024;
 // The read size stays below the threshold at which musterd's malloc maps new pages for each block.
 const readBytes = 192 * 1024;
 const maxAttempts = 20;
+/** The types that statfs(2) reports for NFS, SMB, CIFS, SMB2 and CephFS. */
+const networkFileSystems = [0x69_69, 0x51_7b, 0xff_53_4d_42, 0xfe_53_4d_42, 0xc3_64_00];
 const { O_DIRECT, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 interface Root {
@@ -93,6 +95,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
     measureFreeBytes: () =>
       // Some FUSE file systems report no size at all.
       statfs(place).then(({ bavail, blocks, bsize }) => (blocks === 0 ? Infinity : bavail * bsize)),
+    isRemote: () => statfs(place).then(({ type }) => networkFileSystems.includes(type)),
   };
 }
 

@@ -1,10 +1,9 @@
-import { lastBackupTimeByInstance } from '../api/cluster/backup-times.ts';
 import { isWitness } from '../api/cluster/witness.ts';
 import type { Member } from '../api/generated/member.ts';
 import { systemClock } from '../base/clock.ts';
 import { ignoreReasons } from '../api/api-error.ts';
 import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
-import { members, restorePoints, instances as instanceResource } from '../api/generated/resources.ts';
+import { members } from '../api/generated/resources.ts';
 import { formatTable } from '../base/format-table.ts';
 import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -52,13 +51,12 @@ export async function explainMemberFailure(
           member: metadata.name,
         }))
       : [{ action: 'Fail', member, failureDomain }];
-  const backups = await readBackupTimes(connection);
   const losses: LossReport[] = [];
   for (let at = 0; at < specs.length; at += reviewsAtOnce) {
     const some = specs.slice(at, at + reviewsAtOnce);
     losses.push(
       ...(await Promise.all(
-        some.map(async (spec) => toReport(spec, await reviewMaintenance(connection, spec), backups)),
+        some.map(async (spec) => toReport(spec, await reviewMaintenance(connection, spec))),
       )),
     );
   }
@@ -77,19 +75,9 @@ function requireMember(known: readonly Member[] | undefined, name: string): void
     throw new Error(`member "${name}" does not exist; ${suggestValidValues(name, names)}`);
 }
 
-async function readBackupTimes({
-  clusterApi,
-  signal,
-}: ClusterConnection): Promise<ReadonlyMap<string, string>> {
-  const points = await clusterApi.list(restorePoints, {}, signal).catch(ignoreReasons('NotFound'));
-  const listed = await clusterApi.list(instanceResource, {}, signal).catch(ignoreReasons('Forbidden'));
-  return lastBackupTimeByInstance(points?.items ?? [], listed?.items);
-}
-
 function toReport(
   { failureDomain }: MaintenanceReviewSpec,
   { counts = {}, instances = [], loss, quorumProblem }: MaintenanceReviewStatus,
-  backups: ReadonlyMap<string, string>,
 ): LossReport {
   if (loss === undefined) throw new Error('the leader cannot predict a loss; upgrade all members first');
   return {
@@ -98,7 +86,7 @@ function toReport(
     keepsQuorum: quorumProblem === undefined,
     quorumProblem,
     instances: instances.map((one) =>
-      one.action === 'Down' ? { ...one, backedUpAt: backups.get(one.name) } : one,
+      one.action === 'Down' ? { ...one, backedUpAt: one.backup?.takenAt } : one,
     ),
     notListed: Object.values(counts).reduce((sum, count) => sum + count, 0) - instances.length,
   };
@@ -136,14 +124,18 @@ const disks = {
 };
 
 function describeFate(
-  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: InstanceOutcome,
+  { action, backup, copiedAt = '', disk = 'Image', message = '', to = '' }: InstanceOutcome,
   nowMs: number,
 ): readonly string[] {
   const ageOf = (time: string): string => {
     const minutes = Math.max(0, Math.round((nowMs - Date.parse(time)) / 60_000));
     return minutes < 120 ? `${minutes} min old` : `${Math.round(minutes / 60)} h old`;
   };
-  if (action === 'Down')
-    return ['down', backedUpAt === undefined ? 'no backup' : `a backup, ${ageOf(backedUpAt)}`, message];
-  return [`healed on ${to}`, disk === 'Standby' ? `a copy, ${ageOf(copiedAt)}` : disks[disk], ''];
+  if (action !== 'Down')
+    return [`healed on ${to}`, disk === 'Standby' ? `a copy, ${ageOf(copiedAt)}` : disks[disk], ''];
+  // A leader of release 0.5.0 does not report backups.
+  if (backup === undefined) return ['down', 'unknown', message];
+  const { id = '', takenAt, problem } = backup;
+  const data = takenAt === undefined ? 'no backup' : `a backup, ${ageOf(takenAt)} (${id})`;
+  return ['down', data, problem === undefined ? message : `${message}; ${problem}`];
 }

@@ -1,11 +1,16 @@
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
-import { maintenanceReviews as resource } from '../api/generated/resources.ts';
+import {
+  backupSchedules,
+  maintenanceReviews as resource,
+  restorePoints,
+} from '../api/generated/resources.ts';
 import { keyOf } from '../api/resource.ts';
 import {
   computeReviewPlanStep,
   reviewExpiryStep,
   type ReviewDeps,
 } from '../reconcilers/maintenance/review.ts';
+import { indexBackups } from '../reconcilers/recovery/choose-backup.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
@@ -33,6 +38,11 @@ export function createMaintenanceReviewController(
       clusterView.ledger.putMember(name, view.getMember(name));
     }
   };
+  // RestorePoints are large, and nothing else here needs them, so they are not cached.
+  const readBackups: ReviewDeps['readBackups'] = async (signal) => {
+    const points = await clusterApi.list(restorePoints, {}, signal);
+    return indexBackups(points.items, (await clusterApi.list(backupSchedules, {}, signal)).items);
+  };
   return createController<MaintenanceReview, ReviewDeps>(
     {
       resource,
@@ -46,6 +56,7 @@ export function createMaintenanceReviewController(
         listForwards: () => clusterView.informers.forwards.list(),
         listWorkloads: () => listWorkloads(clusterView),
         listInstances: () => clusterView.informers.instances.list(),
+        readBackups,
         isDeclared: (signal) => readIsDeclared(clusterApi, resource, stored, signal),
         remove: (signal) =>
           clusterApi.delete(resource, stored.metadata, { uid: stored.metadata.uid ?? '' }, signal),

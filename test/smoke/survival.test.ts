@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
 
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { findCondition } from '../../src/api/conditions.ts';
@@ -109,6 +112,27 @@ describe('smoke: what the cluster survives', function () {
     await cluster().apply(on('n1', 'db', { standby: kept.standby, resources }));
     await untilSays('db', 'Survivable', /^undefined/);
     await untilSays('db', 'Healable', /^True/);
+  });
+
+  it('withdraws a standby copy that its member has lost, and makes a new one although the snapshot quota is full', async () => {
+    const readCopy = async () => (await cluster().get(instances, 'db')).status?.standby?.copy?.at;
+    const listCopies = () =>
+      globSync(path.join(cluster().lab.member(2).dataDirectory, 'pools/*/instances/standby*'));
+    await cluster().kubectl(['create', 'quota', 'full', '--hard=count/snapshots.muster.dev=0']);
+    const lost = await readCopy();
+    assert.notDeepEqual(listCopies(), []);
+    for (const copy of listCopies()) await rm(copy, { recursive: true });
+    // The member would find that within 30 s by itself.
+    const check = JSON.stringify({ status: { standby: { check: lost } } });
+    await cluster().kubectl(['patch', 'instance/db', '--subresource=status', '--type=merge', '-p', check]);
+    await eventually('a new copy', 60_000, async () => assert((await readCopy()) > lost));
+    assert.notDeepEqual(listCopies(), []);
+    assert.match(
+      await cluster().kubectl(['get', 'events']),
+      /StandbyLost .*the root disk is missing from pool/,
+    );
+    await untilSays('db', 'Healable', /^True/);
+    await cluster().kubectl(['delete', 'quota', 'full']);
   });
 
   /** The last to start is n1, which has db, after it has been missing for longer than the healing threshold. */

@@ -15,6 +15,7 @@ const flags = {
   targets: 'choosing a member',
   snapshots: 'snapshots',
   backups: 'exports and publishing',
+  standby: 'standby copies',
 } as const;
 const lists = {
   pools: 'Pools',
@@ -55,12 +56,14 @@ function describeAmounts({ cpu, memory }: Limits['defaults']): string {
 function describeRestrictions(allowed: readonly RestrictionSpec[]): readonly Fact[] {
   const all: readonly Readonly<Record<string, unknown>>[] = allowed.map((one) => ({ ...one }));
   const forbidden = Object.entries(flags).filter(([flag]) => all.some((one) => one[flag] !== true));
+  const intervals = allowed.flatMap(({ standbyEverySeconds }) => standbyEverySeconds ?? []);
   return [
     ...Object.entries(lists).map(([field, label]): Fact => {
       const [first, ...others] = all.map((one) => one[field]).filter(Array.isArray);
       const common = first?.filter((name) => others.every((other) => other.includes(name)));
       return [`${label} allowed`, common === undefined ? '' : common.join(', ') || 'None'];
     }),
+    ['Standby copies', intervals.length === 0 ? '' : `At most every ${Math.max(...intervals)} s`],
     ['Not allowed', forbidden.map(([, words]) => words).join(', ')],
   ];
 }

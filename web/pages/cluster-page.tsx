@@ -33,7 +33,7 @@ import {
 } from '../widgets/parts.tsx';
 import { ClusterMap } from './cluster-map.tsx';
 import { LimitsCard } from '../objects/limits-card.tsx';
-import { findCondition } from '../../src/api/conditions.ts';
+import { findMissingProtection } from '../../src/api/healing/missing-protection.ts';
 import { survivableCondition } from '../../src/api/healing/survivable.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 
@@ -105,11 +105,12 @@ function sumUp(
 function drawProblem(object: KubernetesObject) {
   const { tone, word, reason = '' } = statusSummaryOf(object);
   if (tone !== 'warn' || !['Running', 'Stopped'].includes(word)) return stateColumn.draw?.(object);
-  const isAtRisk =
-    findCondition({ conditions: listConditions(object) }, survivableCondition)?.message === reason;
+  const missing = findMissingProtection({ ...object, status: { conditions: listConditions(object) } });
+  const isAtRisk = missing !== undefined && reason.endsWith(missing.message);
+  const risk = missing?.type === survivableCondition ? 'Would not survive' : 'Not protected';
   return (
     <>
-      <Badge standing={{ tone, word: isAtRisk ? 'Would not survive' : 'Needs attention' }} />
+      <Badge standing={{ tone, word: isAtRisk ? risk : 'Needs attention' }} />
       <p class="second-line">{reason}</p>
     </>
   );

@@ -30,7 +30,7 @@ type Settings = Pick<
   InstanceSpec,
   'boot' | 'devices' | 'linux' | 'raw' | 'resources' | 'security' | 'snapshots'
 >;
-type Flag = Exclude<keyof RestrictionSpec, List>;
+type Flag = Exclude<keyof RestrictionSpec, List | 'standbyEverySeconds'>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 
 // By kind. Each object has already been validated against the schema of its kind.
@@ -74,6 +74,7 @@ export function findViolations(object: KubernetesObject, evaluate: RestrictionCo
 /** Describes the violating setting, and what the Restriction allows. */
 export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
   const value = withRestrictionDefaults(allowed)[rule];
+  if (typeof value === 'number') return `${asked} (${rule} requires at least ${value})`;
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
     : `${asked} (requires ${rule}: true)`;
@@ -100,10 +101,25 @@ function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): rea
       })),
     ),
     ...evaluateTarget(member, 'spec.placement.member', evaluate),
+    ...evaluateStandby(spec.standby, allowed),
     ...evaluateTarget(spec.standby?.member, 'spec.standby.member', evaluate),
     ...flag(allowed, 'targets', memberAffinity, 'spec.placement.memberAffinity'),
     ...flag(allowed, 'targets', clusterGroup, 'spec.placement.clusterGroup'),
     ...listed(allowed, 'clusterGroups', clusterGroup, `cluster group ${clusterGroup ?? ''}`),
+  ];
+}
+
+function evaluateStandby(standby: InstanceSpec['standby'], allowed: RestrictionSpec): readonly Violation[] {
+  if (standby === undefined) return [];
+  const { everySeconds } = standby;
+  const tooOften: Violation = {
+    rule: 'standbyEverySeconds',
+    asked: 'spec.standby.everySeconds',
+    detail: everySeconds,
+  };
+  return [
+    ...flag(allowed, 'standby', everySeconds, 'spec.standby'),
+    ...(everySeconds < (allowed.standbyEverySeconds ?? 0) ? [tooOften] : []),
   ];
 }
 
@@ -203,7 +219,7 @@ function listed(
     : [{ rule, asked }];
 }
 
-/** The defaults are LXD's, except that LXD has no key for a TPM. An absent list allows everything. */
+/** The defaults are LXD's, except that LXD has no key for a TPM or a standby copy. An absent list allows everything. */
 export function withRestrictionDefaults({
   privileged = false,
   nesting = false,
@@ -213,11 +229,13 @@ export function withRestrictionDefaults({
   targets = false,
   snapshots = false,
   backups = false,
+  standby = true,
+  standbyEverySeconds,
   devices = ['disk', 'nic', 'tpm'],
   networks,
   pools,
   clusterGroups,
 }: RestrictionSpec) {
   const flags = { privileged, nesting, lowLevel, interception, hostPaths, targets, snapshots, backups };
-  return { ...flags, devices, networks, pools, clusterGroups };
+  return { ...flags, standby, standbyEverySeconds, devices, networks, pools, clusterGroups };
 }

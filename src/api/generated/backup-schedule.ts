@@ -169,6 +169,7 @@ export interface BackupScheduleStatus {
    */
   lockedUntil?: string | undefined;
   versionList?: BackupScheduleStatusVersionList | undefined;
+  destination?: BackupScheduleStatusDestination | undefined;
   /**
    * The last spec.run that was handled.
    */
@@ -198,6 +199,23 @@ export interface BackupScheduleStatusVersionList {
    * Its version in the bucket.
    */
   versionID: string;
+}
+/**
+ * What the schedule's member found when it last listed the destination.
+ */
+export interface BackupScheduleStatusDestination {
+  /**
+   * When it listed the backups, renewed about every hour. Absent if the last attempt failed.
+   */
+  seenAt?: string | undefined;
+  /**
+   * True for a bucket, and for a directory on NFS, SMB or CephFS. Any other is lost with the member's host.
+   */
+  remote?: boolean | undefined;
+  /**
+   * Why the destination cannot be listed, or that the newest complete backup is no longer there.
+   */
+  problem?: string | undefined;
 }
 /**
  * The backup in progress.

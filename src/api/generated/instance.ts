@@ -1738,6 +1738,10 @@ export interface InstanceStatusStandby {
   progress?: string | undefined;
   former?: InstanceStatusStandbyFormer | undefined;
   /**
+   * Internal. When the controllers asked the copy's member to look for it, until that member has answered.
+   */
+  check?: string | undefined;
+  /**
    * Why that member could not fetch the next copy.
    */
   message?: string | undefined;
@@ -1769,6 +1773,10 @@ export interface InstanceStatusStandbyCopy {
    * The copy contains all writes up to this time.
    */
   at: string;
+  /**
+   * When its member last found all its disks. A copy that was not seen for 15 minutes does not count.
+   */
+  seenAt?: string | undefined;
   /**
    * The request of the cluster's shutdown for which this copy was made, until the instance runs again.
    */

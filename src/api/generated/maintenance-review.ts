@@ -100,10 +100,28 @@ export interface MaintenanceReviewStatusInstance {
    * The time of the standby copy that it is healed from.
    */
   copiedAt?: string | undefined;
+  backup?: MaintenanceReviewStatusInstanceBackup | undefined;
   /**
    * For Fail, true if the instance is not meant to run anyway.
    */
   stopped?: boolean | undefined;
+}
+/**
+ * For one that is Down, the newest backup that has all its disks and outlasts the failure.
+ */
+export interface MaintenanceReviewStatusInstanceBackup {
+  /**
+   * The ID of that backup. Absent if there is none.
+   */
+  id?: string | undefined;
+  /**
+   * When that backup started.
+   */
+  takenAt?: string | undefined;
+  /**
+   * Why a newer backup of the instance does not count.
+   */
+  problem?: string | undefined;
 }
 /**
  * For Fail, the consequences for the whole cluster.

@@ -72,6 +72,14 @@ export interface RestrictionSpec {
    * Whether the content of snapshots may be downloaded, or published as an Image. Users who may change the Restriction are exempt. Default false. LXD: restricted.backups.
    */
   backups?: boolean | undefined;
+  /**
+   * Whether instances may have standby copies, whose space counts against no quota. Default true. Requires feature level 7.
+   */
+  standby?: boolean | undefined;
+  /**
+   * The shortest spec.standby.everySeconds that an instance may have. Default: no limit. Requires feature level 7.
+   */
+  standbyEverySeconds?: number | undefined;
 }
 /**
  * What the controllers report.

@@ -1,6 +1,5 @@
-import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CaptureName } from '../capture/build-capture.ts';
-import type { Instance, InstanceStatus, InstanceStatusStandby } from '../generated/instance.ts';
+import type { Instance, InstanceStatusStandby } from '../generated/instance.ts';
 import type { SnapshotOf } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import { findHealing } from './run-lease.ts';
@@ -37,35 +36,6 @@ export function locateStandbyCopy(standby: Standby | undefined): Standby | undef
   if (standby === undefined) return undefined;
   const { member, pool } = standby.former ?? standby;
   return { member, pool, copy: standby.copy };
-}
-
-/** Changes when the contents of a disk are replaced. */
-export function readDiskLineage({
-  rebuilt,
-  restored,
-  diskID,
-}: Pick<InstanceStatus, 'diskID' | 'rebuilt' | 'restored'> = {}): string | undefined {
-  // The disk's initial ID is left out, so that copies from releases without disk IDs stay valid.
-  const replaced = diskID?.endsWith('-0') === false ? [diskID] : [];
-  if ((rebuilt ?? restored ?? replaced[0]) === undefined) return undefined;
-  return sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request, ...replaced])).slice(
-    0,
-    16,
-  );
-}
-
-/** Whether the copy holds data that a restore or rebuild has since discarded, on the root disk or one of `volumes`. */
-export function isStandbyCopyObsolete(
-  round: StandbySync | undefined,
-  { status }: Instance,
-  volumes: readonly StorageVolume[],
-): boolean {
-  if (round === undefined) return false;
-  const isRestored = (volume: StorageVolume): boolean =>
-    (round.volumes ?? []).some(
-      ({ uid, lineage }) => uid === volume.metadata.uid && lineage !== readDiskLineage(volume.status),
-    );
-  return round.lineage !== readDiskLineage(status) || volumes.some(isRestored);
 }
 
 /** Returns the standby copy that a healing promoted on the instance's member, while that member still lists it as a copy. */

@@ -211,6 +211,9 @@ export const gatedFields: readonly GatedField[] = [
   [6, instances, 'spec', 'snapshots', 'withVolumes'],
   [6, profiles, 'spec', 'snapshots', 'withVolumes'],
   [6, instanceSets, 'spec', 'template', 'spec', 'snapshots', 'withVolumes'],
+  [7, instances, 'status', 'standby', 'check'],
+  [7, restrictions, 'spec', 'standby'],
+  [7, restrictions, 'spec', 'standbyEverySeconds'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

@@ -98,10 +98,11 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
   return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
 }
 
-/** The member that holds a standby copy reports on it, and clears `former` once it has its first copy. */
+/** The member that holds a standby copy reports on it, and clears `former` once it has its first copy. The former one vouches for its own. */
 function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const [before, after] = [stored, object].map(({ status }) => {
     const {
+      check: _check,
       copy: _copy,
       next: _next,
       former: _former,
@@ -113,7 +114,8 @@ function isStandbyReport(member: string, stored: JsonObject, object: JsonObject)
   });
   const [was, is] = [stored, object].map((one) => valueAt(one, ['status', 'standby', 'former']));
   if (is !== undefined && !isDeepStrictEqual(was, is)) return false;
-  return before?.standby['member'] === member && isDeepStrictEqual(before, after);
+  const holders = [before?.standby['member'], valueAt(was, ['member'])];
+  return holders.includes(member) && isDeepStrictEqual(before, after);
 }
 
 /** The target of a move into a shared pool may claim an unclaimed spare disk, and the member that holds it may release it. */

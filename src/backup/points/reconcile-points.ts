@@ -10,15 +10,18 @@ import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { isBucket } from '../backup-store.ts';
 import { listBackups } from '../catalog.ts';
 import { readListedBackups } from '../lock/version-list.ts';
 import { openBackupDestination, openBackupAtDestination } from '../open-backup-destination.ts';
 import type { OpenedBackup } from '../open-backup.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
+import { describeDestination, type Listing } from './describe-destination.ts';
 import { buildRestorePoints, groupItems, isRestorePointGranted, type NamespaceUids } from './plan-points.ts';
 
 export interface PointDeps extends BackupDeps {
@@ -38,6 +41,8 @@ interface Published {
 const deadlineMs = 30 * 60_000;
 /** How often a destination is listed again, to find backups that were added or removed by hand. */
 const recheckMs = 60 * 60_000;
+/** Unlike a bucket, a directory is not billed by the request. */
+const directoryRecheckMs = 5 * 60_000;
 const retryMs = 5 * 60_000;
 const upgradeMs = 30_000;
 
@@ -91,11 +96,12 @@ async function reconcile(
   const version = describeVersion(schedule);
   const { ids } = known?.version === version ? known : { ids: new Set<string>() };
   published.set(name, { version, ids });
-  const [failure] = await publishAll(deps, schedule, granted, ids, signal).catch((error: unknown) => [
-    describeError(error),
-  ]);
+  const result = await publishAll(deps, schedule, granted, ids, signal).catch(describeError);
   signal.throwIfAborted();
-  if (failure === undefined) return { recheckMs };
+  await reportDestination(deps, schedule, result, signal);
+  const failure = typeof result === 'string' ? result : result.failures[0];
+  if (failure === undefined)
+    return { recheckMs: isBucket(schedule.spec.to) ? recheckMs : directoryRecheckMs };
   // No Event is recorded before the schedule's first run, because the destination need not exist yet.
   if (schedule.status?.lastRun !== undefined)
     events.record(
@@ -107,14 +113,33 @@ async function reconcile(
   return { recheckMs: retryMs };
 }
 
-/** Returns the failures. A backup that cannot be read does not hold up the others. */
+async function reportDestination(
+  { clock, clusterApi }: PointDeps,
+  schedule: BackupSchedule,
+  listing: Listing | string,
+  signal: AbortSignal,
+): Promise<void> {
+  const destination = describeDestination(schedule, listing, clock.now());
+  const status = mergeDiff({ destination: schedule.status?.destination }, { destination });
+  if (status === undefined) return;
+  // The write is not conditional, because a run rewrites the status often. The end of a run starts another listing.
+  await clusterApi.mergePatch(
+    backupSchedules,
+    schedule.metadata,
+    { status },
+    { subresource: 'status' },
+    signal,
+  );
+}
+
+/** Returns what is listed, and the failures. A backup that cannot be read does not hold up the others. */
 async function publishAll(
   deps: PointDeps,
   schedule: BackupSchedule,
   existing: readonly RestorePoint[],
   done: Set<string>,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<Listing & { readonly failures: readonly string[] }> {
   const place = await openBackupDestination(deps, schedule, signal);
   const { versions } = place.backupStore;
   const list = schedule.spec.lockDays === undefined ? undefined : schedule.status?.versionList;
@@ -139,7 +164,7 @@ async function publishAll(
       failures.push(describeError(error));
     }
   }
-  return failures;
+  return { failures, ids, isRemote: (await place.backupStore.isRemote?.()) ?? true };
 }
 
 async function publish(

@@ -32,6 +32,9 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
     lastComplete === undefined
       ? 'there is no complete backup'
       : `the newest complete backup is from ${lastComplete.startedAt}`;
+  const { problem } = schedule.status?.destination ?? {};
+  if (problem !== undefined)
+    return bad(subject, problem, `muster backup list ${spec.to}, on member ${spec.member ?? ''}`);
   if (spec.suspend === true) return warning(subject, `suspended; ${newest}`, `muster backup resume ${name}`);
   const trouble =
     lastRun === undefined || lastRun.state === 'Complete' ? '' : `; ${lastRun.id}: ${lastRun.message}`;

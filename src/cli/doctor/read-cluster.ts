@@ -19,6 +19,7 @@ import {
   storageVolumes,
   instanceSets,
 } from '../../api/generated/resources.ts';
+import { findMissingProtection } from '../../api/healing/missing-protection.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -56,7 +57,9 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   const sets = await clusterApi.list(instanceSets, anyState, signal).catch(() => undefined);
   // A volume without a member is not a problem: it is only waiting for its first instance.
   const troubled = (volumes?.items ?? []).filter(
-    ({ status }) => status?.member !== undefined && !isTrue(status, 'Ready'),
+    (one) =>
+      one.status?.member !== undefined &&
+      (!isTrue(one.status, 'Ready') || findMissingProtection(one) !== undefined),
   );
   const kept = repositories.items.filter(
     ({ spec, status }) => spec.suspend !== true || isTrue(status, suspendedByRestoreCondition),

@@ -12,6 +12,7 @@ import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts'
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { needsRunLease } from '../../reconcilers/healing/healable.ts';
 import { decideLease, evaluateTakeover, chooseFencingRequirement } from '../../reconcilers/healing/lease.ts';
 import {
   adviseFencing,
@@ -26,6 +27,7 @@ import {
 } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
+import { healingCheckMs, measureUnseenMs, withCheck } from '../../reconcilers/recovery/standby-check.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { ClusterView } from '../views/cluster-view.ts';
@@ -42,6 +44,8 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
   readonly instancesOn: (member: string) => readonly Instance[];
   readonly devicesOf: (member: string) => readonly FenceDevice[];
   readonly evaluateHealable: (instance: Instance) => ConditionText | undefined;
+  /** Whether members answer `status.standby.check`. */
+  readonly checksStandbys: () => boolean;
   readonly listBeingHealed: () => readonly Instance[];
   /** Returns the instances that have ever been healed. */
   readonly listHealed: () => readonly Instance[];
@@ -57,6 +61,9 @@ interface Case {
   /** Undefined if the instance is not healable. */
   readonly takeover: ReturnType<typeof evaluateTakeover> | undefined;
 }
+
+/** How long an unanswered check of one standby copy holds up the healing of other instances. */
+const answerMs = 5_000;
 
 /** Grants and revokes run leases, and reassigns instances whose leases have expired. One per term; passes must not overlap. */
 export class Healer {
@@ -112,7 +119,7 @@ export class Healer {
       .filter(({ metadata }) => !isDeleting(metadata))
       .map((instance): Case => {
         const healable = evaluateHealable(instance);
-        if (healable?.status !== 'True') return { instance, healable, takeover: undefined };
+        if (!needsRunLease(healable)) return { instance, healable, takeover: undefined };
         const lease = findRunLease(instance);
         if (lease?.revocation === undefined) return { instance, healable, takeover: 'MayRun' };
         const sinceMs = this.#seenMs.get(name)?.get(lease.revocation) ?? clock.monotonicMs();
@@ -134,7 +141,7 @@ export class Healer {
     state: MemberHealingStatus['state'] | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const lease = healable?.status === 'True' ? decideLease(instance, state) : undefined;
+    const lease = needsRunLease(healable) ? decideLease(instance, state) : undefined;
     const isTold = isSameMessage(
       findCondition(instance.status, healableCondition)?.message,
       healable?.message,
@@ -158,6 +165,7 @@ export class Healer {
     const underWay = isDue ? listBeingHealed() : [];
     const waitsForOther = this.#orderByBoot(cases, underWay, isDue);
     let capacity = settings().maxInstances - underWay.length;
+    let isAwaitingAnswer = false;
     for (const { instance, healable, takeover } of orderRoundRobin(cases, underWay)) {
       const key = keyOf(instance);
       if (takeover === 'Unproven')
@@ -170,13 +178,38 @@ export class Healer {
       if (capacity <= 0)
         return [...notes.values(), 'more instances are waiting because of healing.maxInstances'];
       const place = findHealingTarget(instance, healable, findPlace);
-      if (place.kind === 'none') notes.set(place.kind, `no member can take ${key}: ${place.message}`);
-      else {
-        capacity -= 1;
-        await this.#handOver(instance, place, signal);
+      if (place.kind === 'none') {
+        notes.set(place.kind, `no member can take ${key}: ${place.message}`);
+        continue;
       }
+      const waitedMs = await this.#confirmCopy(instance, place, signal);
+      if (waitedMs !== undefined && waitedMs > answerMs) {
+        notes.set('Check', `member ${place.member} has not confirmed that it has the standby copy of ${key}`);
+        continue;
+      }
+      capacity -= 1;
+      // Later instances wait for the answer too, or they could take the capacity of this one.
+      isAwaitingAnswer ||= waitedMs !== undefined;
+      if (!isAwaitingAnswer) await this.#handOver(instance, place, signal);
     }
     return [...notes.values()];
+  }
+
+  /** Has the member look for the standby copy, because a healing gives up the original. Returns how long the answer is due. */
+  async #confirmCopy(
+    instance: Instance,
+    { disk }: HealingTarget,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const { standby } = instance.status ?? {};
+    if (disk !== 'Standby' || standby === undefined || !this.#deps.checksStandbys()) return undefined;
+    const nowMs = this.#deps.clock.now();
+    if (standby.check !== undefined) return Math.abs(nowMs - Date.parse(standby.check));
+    if (measureUnseenMs(standby.copy, nowMs) <= healingCheckMs) return undefined;
+    await this.#change(instance, signal, ({ status }) => {
+      status.standby = withCheck(standby, healingCheckMs, nowMs);
+    });
+    return 0;
   }
 
   /** Returns whether an instance has to wait for one of a higher boot priority that is due, starting or within its delay. */

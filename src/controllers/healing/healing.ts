@@ -19,6 +19,7 @@ import type { FenceAgents } from './fence-agents.ts';
 import { Healer, type HealerDeps } from './healer.ts';
 import { createPowerFencer } from './power-fencer.ts';
 import { gatherHealingInputs } from '../views/failure-view.ts';
+import { checksStandbys } from '../views/recovery-view.ts';
 
 // Polled, because neither missing heartbeats nor the expiry of a lease cause an event.
 const awayRecheckMs = 1_000;
@@ -71,7 +72,7 @@ function viewWorld(
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
   const { informers, indexes, assumed, database, findPlace, ledger } = clusterView;
-  const { bootOf, evaluateHealable } = gatherHealingInputs(clusterView, clock);
+  const { bootOf, planRecovery } = gatherHealingInputs(clusterView, clock);
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {
@@ -91,6 +92,7 @@ function viewWorld(
     listBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())),
     listHealed: () => instances.list().filter(({ status }) => status?.healed !== undefined),
     bootOf,
-    evaluateHealable,
+    evaluateHealable: (instance) => planRecovery(instance).healable,
+    checksStandbys: () => checksStandbys(clusterView),
   };
 }

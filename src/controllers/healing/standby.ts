@@ -11,9 +11,16 @@ import { expandWithExistingProfiles } from '../../api/instance/expand-instance.t
 import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
-import { listCopiedDisks, nameStandbySync, standbyFreshCondition } from '../../api/healing/standby.ts';
+import {
+  listCopiedDisks,
+  locateStandbyCopy,
+  nameStandbySync,
+  standbyFreshCondition,
+} from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { planStandby, describeStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
+import { planStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
+import { describeStandby } from '../../reconcilers/recovery/describe-standby.ts';
+import { routineCheckMs, withCheck } from '../../reconcilers/recovery/standby-check.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { commitDraft } from '../commit-draft.ts';
@@ -24,6 +31,7 @@ import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
 import type { ClusterView } from '../views/cluster-view.ts';
 import { findAllowedGroups } from '../views/place-finder.ts';
+import { askRecovery, checksStandbys } from '../views/recovery-view.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
@@ -110,9 +118,16 @@ async function reconcileStatus(
   const nowMs = clock.now();
   const facts = gatherStandbyFacts(clusterView, stored, nowMs);
   const { standby, problem } = planStandby(stored, facts);
-  const status = { ...structuredClone(stored.status), standby };
+  // A copy that a healing has promoted is no longer one.
+  const isChecked =
+    standby && locateStandbyCopy(standby)?.member !== stored.status?.member && checksStandbys(clusterView);
+  const status = {
+    ...structuredClone(stored.status),
+    standby: isChecked ? withCheck(standby, routineCheckMs, nowMs) : standby,
+  };
   const draft = { ...stored, status };
-  const fresh = describeStandby(draft, problem, facts);
+  const verdict = askRecovery(clusterView, draft, nowMs).standby;
+  const fresh = verdict && describeStandby(draft, verdict, { ...facts, problem });
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== standbyFreshCondition);
   else setCondition(status, { type: standbyFreshCondition, ...fresh }, nowMs);

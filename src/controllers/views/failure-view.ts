@@ -2,27 +2,19 @@ import { setCondition } from '../../api/conditions.ts';
 import { healingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { storageVolumes } from '../../api/generated/resources.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findOutageStartTime } from '../../api/healing/outage.ts';
-import { isVolumeInStandbySync, isStandbyCopyObsolete } from '../../api/healing/standby.ts';
-import { findRootDisk } from '../../api/instance/root-disk.ts';
 import { clusterName } from '../../api/names.ts';
-import { evacuationMode } from '../../api/placement/evacuation.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { cephName, findCephAvailabilityLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
-import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { FailureDeps } from '../../reconcilers/healing/predict-failure.ts';
-import { evaluateHealable, type HealableFacts, wantsHealing } from '../../reconcilers/healing/healable.ts';
 import type { Workload } from '../../reconcilers/healing/survival.ts';
-import { poolsOf, volumesOf } from '../../reconcilers/instance/devices.ts';
+import { poolsOf } from '../../reconcilers/instance/devices.ts';
 import { plannedVolumeReservations } from './carried-volumes.ts';
 import { createBootOrderLookups } from './maintenance-view.ts';
-import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
+import { listSharedVolumes } from './shared-storage.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { isKeptExpired } from '../../api/declared/expired.ts';
+import { askRecovery } from './recovery-view.ts';
 
 /** The inputs for healing, and for predicting it. */
 export function gatherHealingInputs(clusterView: ClusterView, clock: Clock): FailureDeps {
@@ -40,10 +32,7 @@ export function gatherHealingInputs(clusterView: ClusterView, clock: Clock): Fai
     findPlace,
     listMembers: () => members.list(),
     instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
-    evaluateHealable: (instance) => {
-      const facts = () => gatherFacts(clusterView, instance, clock.now());
-      return wantsHealing(instance) ? evaluateHealable(instance, facts()) : undefined;
-    },
+    planRecovery: (instance, question) => askRecovery(clusterView, instance, clock.now(), question),
     requiresFencing: () => healingSettings(clusters.get(clusterName)).requireFencing,
     fenceDevicesOf: indexes.fenceDevicesByMember.of,
     imageOf: (instance) => images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')),
@@ -93,41 +82,4 @@ function asOffline(member: Member, nowMs: number): Member {
   const status = structuredClone(member.status ?? {});
   setCondition(status, { type: 'Online', status: 'False', reason: 'Supposed', message: '' }, nowMs);
   return { ...member, status: { ...status, state: 'Offline' } };
-}
-
-function gatherFacts(
-  { informers, indexes, references }: ClusterView,
-  instance: Instance,
-  nowMs: number,
-): HealableFacts {
-  const { clusters, images, members, profiles } = informers;
-  const devices = references.devicesOf(instance);
-  const member = members.get(instance.status?.member ?? '');
-  const outage = member && findOutageStartTime(member);
-  const isFree = (volume: StorageVolume): boolean =>
-    poolHas(findSharedPool(informers, volume.spec.pool), 'multiMount') ||
-    references.countUsers(storageVolumes, keyOf(volume)) === 1;
-  const copy = instance.spec.standby && instance.status?.standby?.copy;
-  const copied = (copy?.volumes ?? [])
-    .flatMap((one) => informers.storageVolumes.get(keyInNamespaceOf(instance, one.name)) ?? [])
-    .filter((volume) => isVolumeInStandbySync(copy, volume));
-  return {
-    devices,
-    isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
-    evacuation: evacuationMode(instance, (profile) => profiles.get(keyInNamespaceOf(instance, profile))),
-    hasImage: images.get(keyInNamespaceOf(instance, instance.spec.image ?? '')) !== undefined,
-    hasSnapshots: indexes.snapshotsBySource
-      .of(keyOf(instance))
-      .some((one) => one.spec.of.kind === 'Instance' && !isKeptExpired(one)),
-    isPoolShared: findSharedPool(informers, findRootDisk(devices)?.pool) !== undefined,
-    freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
-      .filter(isFree)
-      .map(({ metadata }) => metadata.name),
-    isCopySuperseded: isStandbyCopyObsolete(
-      copy,
-      instance,
-      copied.filter(({ metadata }) => volumesOf(devices).includes(metadata.name)),
-    ),
-    lastHeardMs: outage === undefined ? nowMs : Date.parse(outage),
-  };
 }

@@ -1,11 +1,16 @@
-import { ownKeys, mergeKeys } from '../../runtime/key-stream.ts';
+import { keyOf } from '../../api/resource.ts';
+import { ownKeys, mergeKeys, periodicKeys } from '../../runtime/key-stream.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import type { RecordStore } from '../record-store.ts';
+import { createCopyAuditor } from '../standby/audit-copy.ts';
 import { createStandbyAgent } from '../standby/standby-agent.ts';
 import type { StandbyRecord } from '../standby/standby-records.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
+
+// Polled, because the loss of a copy causes no event.
+const auditEveryMs = 30_000;
 
 export function createStandbyLoop(
   deps: LoopDeps,
@@ -15,18 +20,20 @@ export function createStandbyLoop(
   records: RecordStore<StandbyRecord>,
 ) {
   const wake = (key: string): void => queue.add(key);
+  const auditCopy = createCopyAuditor({ ...deps, disks, records });
   const queue = queueOf(
     deps,
     'standby copies',
     2,
-    createStandbyAgent({ ...deps, disks, instanceRecords, placed, records, standbys, wake }),
+    createStandbyAgent({ ...deps, auditCopy, disks, instanceRecords, placed, records, standbys, wake }),
   );
   // Ignores this member's own reports, which would otherwise trigger a retry or another report at once.
   const copies = ownKeys(standbys, ({ before, after }) => {
-    const { message, next, progress } = after?.status?.standby ?? {};
+    const { check, message, next, progress } = after?.status?.standby ?? {};
     return (
       (message ?? progress) === undefined ||
       next === undefined ||
+      check !== undefined ||
       before?.status?.standby?.next?.at !== next.at
     );
   });
@@ -35,5 +42,11 @@ export function createStandbyLoop(
     ({ before, after }) =>
       after?.spec.standby !== undefined && before?.status?.move?.phase !== after.status?.move?.phase,
   );
-  return { queue, records, keys: mergeKeys(copies, departures) };
+  const listHeld = () =>
+    standbys
+      .list()
+      .filter(({ status }) => status?.standby?.copy !== undefined)
+      .map(keyOf);
+  const audits = periodicKeys(listHeld, auditEveryMs, deps.clock);
+  return { queue, records, keys: mergeKeys(copies, departures, audits) };
 }

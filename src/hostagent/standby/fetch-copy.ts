@@ -104,14 +104,17 @@ async function fetchDisk(
   const record = await records.get(idOfRecord(disk));
   // If a round's Snapshots were deleted and taken again, a disk from the first ones is of another instant.
   const snapshotUID = uidOf(snapshot);
-  if (record?.doneAt === round.at && record.snapshotUID === snapshotUID) return;
-  if (record === undefined || record.leftAtMs !== undefined) await records.put(idOfRecord(disk), disk);
+  const volume = nameStandbySlotVolume(disk, round.serial);
+  const isDone = record?.doneAt === round.at && record.snapshotUID === snapshotUID;
+  if (isDone && (await disks.has(disk.pool, volume, signal))) return;
+  const known = record?.leftAtMs === undefined ? record : undefined;
+  await records.put(idOfRecord(disk), { ...(known ?? disk), receiving: round.serial });
   const { member = '' } = snapshot.status ?? {};
   using remote = deps.openRemoteSource(member, snapshots, snapshot);
   const { source } = remote;
   const tagOf = (serial: number): string => `${standbyTagPrefixOf(deps.memberName)}${serial}s`;
   const offer = { ...(await readOffer(source, signal)), snapshots: [] };
-  const slot = { volume: nameStandbySlotVolume(disk, round.serial), tag: tagOf(round.serial) };
+  const slot = { volume, tag: tagOf(round.serial) };
   await disks.receive(
     disk.pool,
     {

@@ -1,3 +1,4 @@
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -11,11 +12,13 @@ import { HostError } from '../exec/host-error.ts';
 import { instanceHostName, ownerOfVolume } from '../instance/names.ts';
 import type { IncomingMoveJobs } from '../move/arrivals.ts';
 import { endTransfer } from '../transfer/volume-transfer.ts';
+import type { AuditCopy } from './audit-copy.ts';
 import { fetchCopy, standbyTagPrefixOf, type FetchDeps, readCaptureMethod } from './fetch-copy.ts';
 import { listStandbySlotVolumes, mayReturnToFormerMember } from './standby-bases.ts';
 import { describeDisk, idOfRecord } from './standby-records.ts';
 
 interface StandbyDeps extends FetchDeps {
+  readonly auditCopy: AuditCopy;
   /** The instances of which this member keeps a copy. */
   readonly standbys: Informer<Instance>;
   /** The instances that are placed here. */
@@ -43,7 +46,9 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
     // Ask the API: the cache may lag, and omits an instance whose copy must stay here until its new standby has one.
     const current =
       unwanted.length === 0 ? stored : await deps.clusterApi.get(instances, { name, namespace }, signal);
-    let result: WorkResult | undefined;
+    const audit = current && (await deps.auditCopy(current, signal));
+    if (audit === 'Reported') return { recheckMs: removalRecheckMs };
+    let result: WorkResult | undefined = audit === 'Unknown' ? { recheckMs: keptRecheckMs } : undefined;
     for (const id of unwanted) {
       if (isWanted(deps, current, id)) return { recheckMs: keptRecheckMs };
       const { leftAtMs } = (await deps.records.get(id)) ?? {};
@@ -146,7 +151,11 @@ async function refresh(
       ? {
           member: memberName,
           pool,
-          copy: { ...round, capture: await readCaptureMethod(deps, stored, round) },
+          copy: {
+            ...round,
+            capture: await readCaptureMethod(deps, stored, round),
+            seenAt: formatTimestamp(deps.clock.now()),
+          },
         }
       : { ...standby, progress: undefined, message: `member ${memberName}: ${message}` };
   await commitStatus(deps, instances, stored, { standby: told }, signal);

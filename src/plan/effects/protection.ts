@@ -95,7 +95,7 @@ export function forecastHealingChanges(scenario: Scenario, clusterView: ClusterV
       (one) => isVolumeInStandbySync(next, one) && !carried.includes(keyOf(one)),
     );
     const healable = isTrue(instance.status, healableCondition)
-      ? failure.evaluateHealable(instance)
+      ? failure.planRecovery(instance).healable
       : undefined;
     if (
       shared !== undefined &&

@@ -11,6 +11,7 @@ import {
 } from '../../api/link/failover.ts';
 import { isUnmodifiedReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { isDiskGone } from '../../api/storage/is-disk-gone.ts';
 import { findUnusableReason, groupFenceDevices } from '../healing/fence-groups.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
@@ -109,10 +110,13 @@ function findStale(
       isUnmodifiedReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
     // A volume that several instances use has its own Transfer, which can fail independently.
-    const old = all
+    const needed = all
       .filter(shouldRun)
-      .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)])
-      .find((one) => !isFresh(one));
+      .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)]);
+    const gone = needed.find(isDiskGone);
+    if (gone !== undefined)
+      return `the disk of ${gone.kind} ${name}/${gone.metadata.name} is missing from its pool`;
+    const old = needed.find((one) => !isFresh(one));
     if (old === undefined) continue;
     const when = isUnmodifiedReplica(old, since)
       ? `within maxAgeSeconds, ${maxAgeSeconds}`

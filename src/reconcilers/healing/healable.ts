@@ -1,8 +1,10 @@
 import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
-import { findFreshUntilMs, describeUncopiedVolume } from '../../api/healing/standby.ts';
+import { describeUncopiedVolume } from '../../api/healing/standby.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
+import { isDiskGone } from '../../api/storage/is-disk-gone.ts';
+import type { StandbyVerdict } from '../recovery/evaluate-standby-copy.ts';
 
 export interface HealableFacts {
   readonly isHealingOn: boolean;
@@ -16,10 +18,6 @@ export interface HealableFacts {
   readonly isPoolShared: boolean;
   /** The volumes that can follow the instance: shared ones, and those in its standby copy. */
   readonly freeVolumes: readonly string[];
-  /** The instance's standby copy predates a restore or rebuild. */
-  readonly isCopySuperseded?: boolean;
-  /** When the instance's member went offline, or the current time if it is online. */
-  readonly lastHeardMs: number;
 }
 
 export function wantsHealing({ spec: { healing = 'auto', standby }, status }: Instance): boolean {
@@ -29,9 +27,18 @@ export function wantsHealing({ spec: { healing = 'auto', standby }, status }: In
 }
 
 /** The condition `Healable`; undefined for an instance that does not ask for healing. */
-export function evaluateHealable(instance: Instance, facts: HealableFacts): ConditionText | undefined {
+export function evaluateHealable(
+  instance: Instance,
+  facts: HealableFacts,
+  standby: StandbyVerdict | undefined,
+): ConditionText | undefined {
   if (!wantsHealing(instance)) return undefined;
-  return findObstacle(instance, facts) ?? evaluateDisk(instance, facts);
+  return findObstacle(instance, facts) ?? evaluateDisk(instance, facts, standby);
+}
+
+/** A lease cannot be granted once the member is offline, so an instance keeps it while its copy is only unconfirmed. */
+export function needsRunLease(healable: ConditionText | undefined): boolean {
+  return healable !== undefined && healable.status !== 'False';
 }
 
 function findObstacle(
@@ -50,13 +57,19 @@ function findObstacle(
   return local === undefined ? undefined : no('LocalDevice', `device ${local} exists only on its member`);
 }
 
-function evaluateDisk(instance: Instance, facts: HealableFacts): ConditionText {
+function evaluateDisk(
+  instance: Instance,
+  facts: HealableFacts,
+  standby: StandbyVerdict | undefined,
+): ConditionText {
   const { spec, status = {} } = instance;
+  if (status.sharedPool !== undefined && isDiskGone(instance))
+    return no('NoDisk', `its disk is missing from pool ${status.sharedPool}`);
   if (status.sharedPool !== undefined)
     return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');
   if (facts.isPoolShared && status.imageDigest === undefined)
     return no('NoDisk', 'its disk has not been created yet');
-  if (spec.standby !== undefined) return evaluateStandby(instance, facts);
+  if (standby !== undefined) return evaluateStandby(instance, standby);
   // A recreated root disk would have the same name as the spare copy that a move has left, and that another member is
   // about to delete.
   if (facts.isPoolShared && status.spareDisk !== undefined)
@@ -70,24 +83,32 @@ function evaluateDisk(instance: Instance, facts: HealableFacts): ConditionText {
   return yes('Recreatable', 'is recreated elsewhere when its member fails');
 }
 
-function evaluateStandby(
-  instance: Instance,
-  { isCopySuperseded = false, lastHeardMs }: HealableFacts,
-): ConditionText {
-  const untilMs = findFreshUntilMs(instance);
-  if (untilMs !== undefined && lastHeardMs <= untilMs && !isCopySuperseded) {
-    const gap = describeUncopiedVolume(instance.status?.standby?.copy);
+function evaluateStandby({ status }: Instance, verdict: StandbyVerdict): ConditionText {
+  if (verdict.reason === 'Fresh') {
+    const gap = describeUncopiedVolume(status?.standby?.copy);
     return yes(
       'HasStandby',
       `starts from its standby copy when its member fails${gap ? `, but ${gap}` : ''}`,
     );
   }
-  if (isHandedOver(instance.status?.move))
+  if (isHandedOver(status?.move))
     return yes('Moving', 'returns to the source of its move when its member fails');
-  if (isCopySuperseded) return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');
-  return untilMs === undefined
-    ? no('NoStandby', 'no other member has a copy of its disk yet')
-    : no('StandbyTooOld', 'its copy is older than standby.maxAgeSeconds allows');
+  switch (verdict.reason) {
+    case 'NoCopy':
+      return no('NoStandby', 'no other member has a copy of its disk yet');
+    case 'Superseded':
+      return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');
+    case 'TooOld':
+      return no('StandbyTooOld', 'its copy is older than standby.maxAgeSeconds allows');
+    case 'Incomplete':
+      return no('LocalDevice', `its standby copy does not count: ${verdict.cause}`);
+    case 'Unconfirmed':
+      return {
+        status: 'Unknown',
+        reason: 'StandbyUnconfirmed',
+        message: `its standby copy does not count: ${verdict.cause}`,
+      };
+  }
 }
 
 function isPortable({ type, disk }: InstanceDevice, freeVolumes: readonly string[]): boolean {

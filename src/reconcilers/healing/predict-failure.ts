@@ -16,6 +16,9 @@ import { isDeleting } from '../finalizers.ts';
 import { quorumOf } from '../member/role-view.ts';
 import type { FindPlacement } from '../placement/place.ts';
 import { sortPendingInstances } from '../placement/waiting-order.ts';
+import type { BackupIndex } from '../recovery/choose-backup.ts';
+import type { Recovery, RecoveryQuestion } from '../recovery/plan-recovery.ts';
+import { needsRunLease } from './healable.ts';
 import { findUnusableReason, groupFenceDevices } from './fence-groups.ts';
 import { chooseFencingRequirement, evaluateTakeover } from './lease.ts';
 import { areMostUnreachable } from './member-healing.ts';
@@ -26,7 +29,7 @@ export interface FailureDeps {
   readonly listMembers: () => readonly Member[];
   readonly instancesOn: (member: string) => readonly Instance[];
   readonly findPlace: FindPlacement;
-  readonly evaluateHealable: (instance: Instance) => ConditionText | undefined;
+  readonly planRecovery: (instance: Instance, question?: RecoveryQuestion) => Recovery;
   readonly bootOf: GetBootSettings;
   readonly startBlockerOf: (instance: Instance) => StartBlocker | undefined;
   readonly findDependency: FindDependency;
@@ -54,8 +57,12 @@ export interface FailurePrediction {
   readonly fates: ReadonlyMap<string, PredictedOutcome>;
 }
 
-/** Predicts what automatic healing would do if these members failed now, at once. */
-export function predictFailure(lost: readonly string[], deps: FailureDeps): FailurePrediction {
+/** Predicts what automatic healing would do if these members failed now, at once. With `backups`, it adds them for what stays down. */
+export function predictFailure(
+  lost: readonly string[],
+  deps: FailureDeps,
+  backups?: BackupIndex,
+): FailurePrediction {
   const members = deps.listMembers();
   const away = new Set([...lost, ...members.filter(isMemberOffline).map(({ metadata }) => metadata.name)]);
   const quorumProblem = findQuorumLossReason(lost, members);
@@ -66,16 +73,17 @@ export function predictFailure(lost: readonly string[], deps: FailureDeps): Fail
   if (quorumProblem !== undefined || storage !== undefined)
     for (const instance of others.flatMap(({ metadata }) => listOn(metadata.name))) {
       if (storage?.affects(instance) === true) outcomes.set(instance, down('StorageLost', storage.message));
-      else if (quorumProblem !== undefined && deps.evaluateHealable(instance)?.status === 'True')
+      else if (quorumProblem !== undefined && needsRunLease(deps.planRecovery(instance).healable))
         outcomes.set(
           instance,
           down('NoQuorum', 'it is healable, so its member stops it after 30 s without a quorum'),
         );
     }
+  const question = { lost: new Set(lost) };
   const obstacle = findCommonObstacle(lost, members, quorumProblem);
   deps.supposeLost(lost, (assign) => {
     for (const member of lost)
-      for (const { instance, healable } of orderLikeHealer(listOn(member), deps)) {
+      for (const { instance, healable } of orderLikeHealer(listOn(member), question, deps)) {
         const outcome =
           obstacle ??
           (storage?.affects(instance) === true
@@ -85,7 +93,12 @@ export function predictFailure(lost: readonly string[], deps: FailureDeps): Fail
         outcomes.set(instance, outcome);
       }
   });
-  return { quorumProblem, fates: followDependencies(outcomes, deps.findDependency) };
+  const fates = followDependencies(outcomes, deps.findDependency);
+  for (const instance of backups === undefined ? [] : outcomes.keys()) {
+    const fate = fates.get(keyOf(instance));
+    if (fate?.action === 'Down') fate.backup = deps.planRecovery(instance, { ...question, backups }).backup;
+  }
+  return { quorumProblem, fates };
 }
 
 /** Returns why the failure would lose the quorum, if so. Unlike an evacuated member, a failed one cannot hand over its vote. */
@@ -132,11 +145,15 @@ function findCommonObstacle(
 }
 
 /** Sorts instances as the healing controller does, because the order decides which one gets the last capacity. */
-function orderLikeHealer(instances: readonly Instance[], { bootOf, evaluateHealable }: FailureDeps) {
+function orderLikeHealer(
+  instances: readonly Instance[],
+  question: RecoveryQuestion,
+  { bootOf, planRecovery }: FailureDeps,
+) {
   const cases = sortByPriority(sortPendingInstances(instances), (one) => bootOf(one).priority).map(
     (instance) => ({
       instance,
-      healable: evaluateHealable(instance),
+      healable: planRecovery(instance, question).healable,
     }),
   );
   const { healed = [], others = [] } = Object.groupBy(cases, ({ healable }) =>
@@ -152,7 +169,7 @@ function findOutcome(
   deps: FailureDeps,
 ): Outcome {
   if (healable === undefined) return down('HealingOff', describeUnhealed(instance));
-  if (healable.status !== 'True') return down(healable.reason, healable.message);
+  if (!needsRunLease(healable)) return down(healable.reason, healable.message);
   if (!isStopProvable(instance, deps))
     return down(
       'Unconfirmed',

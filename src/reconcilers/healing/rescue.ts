@@ -27,6 +27,8 @@ export function findHealingTarget(
     ...findPlace(instance, placementRequestFor(instance, disk, member)),
     disk,
   });
+  if (healable?.status === 'Unknown')
+    return { kind: 'none', reason: 'NoSuitableMember', message: healable.message, disk: 'Standby' };
   if (sharedPool !== undefined) return ask('Shared');
   if (isHandedOver(move)) {
     const back = ask('Source', move?.from);

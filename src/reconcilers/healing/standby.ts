@@ -1,22 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isMemberInGroups } from '../../api/access/restriction.ts';
-import { describeCapture } from '../../api/capture/consistency.ts';
 import type { CaptureState } from '../../api/capture/evaluate-capture.ts';
-import { isTrue, type ConditionText } from '../../api/conditions.ts';
+import { isTrue } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceStandby } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
+import { isStandbyCopyObsolete, readDiskLineage } from '../../api/healing/disk-lineage.ts';
 import {
   findFreshUntilMs,
   findPromotedStandbyCopy,
-  isStandbyCopyObsolete,
   locateStandbyCopy,
-  readDiskLineage,
   type Standby,
-  isVolumeInStandbySync,
-  describeUncopiedVolume,
 } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
@@ -81,45 +77,6 @@ export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan 
   return capture !== undefined && 'message' in capture && planned === plan.standby
     ? { standby: planned, problem: `the next copy has failed: ${capture.message}` }
     : { standby: planned };
-}
-
-/** The condition `StandbyFresh`; undefined for an instance that wants no copy. */
-export function describeStandby(
-  instance: Instance,
-  problem: string | undefined,
-  {
-    nowMs,
-    strandedVolumes: [stranded] = [],
-    volumes,
-  }: Pick<StandbyFacts, 'nowMs' | 'strandedVolumes' | 'volumes'>,
-): ConditionText | undefined {
-  if (instance.spec.standby === undefined) return undefined;
-  const { standby } = instance.status ?? {};
-  const { member = '', copy } = locateStandbyCopy(standby) ?? {};
-  const untilMs = findFreshUntilMs(instance);
-  const why = problem ?? standby?.message;
-  const progress = standby?.progress === undefined ? '' : `: ${standby.progress}`;
-  if (untilMs === undefined)
-    return {
-      status: 'False',
-      reason: 'NoCopy',
-      message: why ?? `its first copy is being created${progress}`,
-    };
-  const told = `member ${member} has a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})${why === undefined ? '' : `; ${why}`}`;
-  if (isStandbyCopyObsolete(copy, instance, volumes))
-    return { status: 'False', reason: 'Superseded', message: `from before a restore or a rebuild: ${told}` };
-  const incomplete = (cause: string): ConditionText => ({
-    status: 'False',
-    reason: 'Incomplete',
-    message: `${cause}: ${told}`,
-  });
-  if (stranded !== undefined)
-    return incomplete(`volume ${stranded} cannot be copied until it is detached from its other instances`);
-  const added = volumes.find((volume) => !isVolumeInStandbySync(copy, volume));
-  if (added !== undefined) return incomplete(`volume ${added.metadata.name} is not copied yet`);
-  if (nowMs > untilMs) return { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
-  const gap = describeUncopiedVolume(copy);
-  return gap === undefined ? { status: 'True', reason: 'Fresh', message: told } : incomplete(gap);
 }
 
 /** The last copy of a shutdown becomes an ordinary one once the disks can change again. */

@@ -12,6 +12,7 @@ import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { predictFailure, type FailureDeps } from '../healing/predict-failure.ts';
 import { findQuorumRemovalBlocker, listObstacles, type RemovalFacts } from '../member/removal.ts';
+import type { BackupIndex } from '../recovery/choose-backup.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { isStopMode } from './find-auto-move-blocker.ts';
 import { describeEntry, PassReservations, type InstancePlanEntry } from './plan.ts';
@@ -34,6 +35,7 @@ export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly listWorkloads: () => readonly Workload[];
   /** Runs a query as if the member had the given state. */
   readonly supposing: <T>(member: Member, ask: () => T) => T;
+  readonly readBackups: (signal: AbortSignal) => Promise<BackupIndex>;
   readonly isDeclared: (signal: AbortSignal) => Promise<boolean>;
   readonly remove: (signal: AbortSignal) => Promise<void>;
 }
@@ -61,11 +63,12 @@ export const reviewExpiryStep: Step<
 export const computeReviewPlanStep: Step<Draft<MaintenanceReview>, ReviewDeps> = {
   condition: readyCondition,
   isBookkeeping: true,
-  run({ metadata, spec, status }, deps) {
+  async run({ metadata, spec, status }, deps, signal) {
     const said = findCondition(status, readyCondition);
     if (said?.status === 'True' && said.observedGeneration === metadata.generation)
       return { kind: 'settled', message: said.message };
-    const plan = spec.action === 'Rebalance' ? reviewRebalance(deps) : reviewMember(spec, deps);
+    const backups = spec.action === 'Fail' ? await deps.readBackups(signal) : undefined;
+    const plan = spec.action === 'Rebalance' ? reviewRebalance(deps) : reviewMember(spec, deps, backups);
     if (plan === undefined)
       return spec.failureDomain === undefined
         ? blocked('MemberNotFound', `member "${spec.member ?? ''}" does not exist`, true)
@@ -88,13 +91,14 @@ function reviewRebalance(deps: ReviewDeps): Plan {
 function reviewMember(
   { action, failureDomain, member: name = '', mode }: MaintenanceReview['spec'],
   deps: ReviewDeps,
+  backups: BackupIndex | undefined,
 ): Plan | undefined {
   if (action === 'Fail') {
     const [scope, wanted] = failureDomain === undefined ? ['Member', name] : ['FailureDomain', failureDomain];
     const loss = listFailureScenarios(deps.listMembers()).find(
       (one) => one.scope === scope && one.name === wanted,
     );
-    return loss && reviewFailure(loss, deps);
+    return loss && reviewFailure(loss, deps, backups);
   }
   const member = deps.getMember(name);
   if (member === undefined) return undefined;
@@ -144,8 +148,8 @@ function listLeftDown(member: Member, entries: readonly InstancePlanEntry[], dep
   return [...staying, ...unstarted, ...unstartable].slice(0, shownMax);
 }
 
-function reviewFailure(loss: FailureScenario, deps: ReviewDeps): Plan {
-  const { fates, quorumProblem } = predictFailure(loss.members, deps);
+function reviewFailure(loss: FailureScenario, deps: ReviewDeps, backups: BackupIndex | undefined): Plan {
+  const { fates, quorumProblem } = predictFailure(loss.members, deps, backups);
   const instances = [...fates.values()];
   const isLeftEmpty = (forward: NetworkForward): boolean =>
     (forward.status?.targets ?? []).length > 0 &&

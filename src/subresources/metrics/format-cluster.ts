@@ -16,12 +16,14 @@ import {
   instances,
   members,
   storagePools,
+  storageVolumes,
   instanceSets,
   networks,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { formatMetrics, type MetricFamily } from './format-metrics.ts';
+import { findMissingProtection, listProtectionConditions } from '../../api/healing/missing-protection.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
 
 type Reading<T> = readonly [name: string, help: string, read: (object: T) => boolean | number | undefined];
@@ -32,6 +34,13 @@ const survivable: Reading<ObjectWithConditions> = [
   'survivable',
   'Whether it would survive the loss that its spec.mustSurvive names.',
   ({ status }) => findCondition(status, survivableCondition) && isTrue(status, survivableCondition),
+];
+
+const isProtected: Reading<ObjectWithConditions> = [
+  'protected',
+  'Whether it has the standby copy, healing, survival and scheduled snapshots that it asks for. Absent if it asks for none.',
+  (object) =>
+    listProtectionConditions(object).length === 0 ? undefined : findMissingProtection(object) === undefined,
 ];
 
 /** Formats cluster-wide metrics for Prometheus. Only the leader serves them, so that there is a single, current view. */
@@ -80,6 +89,7 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       [
         ['ready', 'Whether the instance matches its spec.', holds('Ready')],
         survivable,
+        isProtected,
         [
           'degraded',
           'Whether it is short of memory or disk space, or has lost lxcfs.',
@@ -88,6 +98,7 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       ],
     ),
     ...describe('muster_instance_set', list(instanceSets), 'name', [survivable]),
+    ...describe('muster_volume', list(storageVolumes), 'name', [isProtected]),
     ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),
     ...describe('muster_backup_drill', list(backupSchedules), 'schedule', listDrillReadings(nowMs)),
   ]);
@@ -104,6 +115,11 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
       'overdue',
       'Whether two scheduled runs have passed since the newest complete backup.',
       (schedule) => isOverdue(schedule, nowMs),
+    ],
+    [
+      'missing',
+      'Whether the destination cannot be listed, or no longer has the newest complete backup.',
+      ({ status }) => status?.destination?.problem !== undefined,
     ],
     [
       'age_seconds',

@@ -1,7 +1,8 @@
 import { bootSettings, healingSettings } from '../../../src/api/defaults.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { Healer } from '../../../src/controllers/healing/healer.ts';
-import { evaluateHealable } from '../../../src/reconcilers/healing/healable.ts';
+import { planRecovery } from '../../../src/reconcilers/recovery/plan-recovery.ts';
+import { buildRecoveryFacts } from '../../support/controllers/recovery-facts.ts';
 import { moveStep } from '../../../src/reconcilers/instance/move.ts';
 import { findUnschedulableReason } from '../../../src/reconcilers/member/availability.ts';
 import type { MoveDeps } from '../../../src/reconcilers/move/move-deps.ts';
@@ -29,16 +30,8 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
     listMembers: () => process.cached(members),
     instancesOn: (member) => process.cached(instances).filter(({ status }) => status?.member === member),
     evaluateHealable: (instance) =>
-      evaluateHealable(instance, {
-        isHealingOn: settings().thresholdMs > 0,
-        devices: new Map(),
-        evacuation: 'auto',
-        hasImage: true,
-        hasSnapshots: false,
-        isPoolShared: false,
-        freeVolumes: [],
-        lastHeardMs: 0,
-      }),
+      planRecovery(instance, buildRecoveryFacts({ isHealingOn: settings().thresholdMs > 0 })).healable,
+    checksStandbys: () => true,
     findPlace() {
       const [found] = random.shuffle(
         process.cached(members).filter((one) => findUnschedulableReason(one) === undefined),

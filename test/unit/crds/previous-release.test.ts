@@ -16,6 +16,9 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 const harmless: Readonly<Record<string, string>> = {
   'GitRepository.status.overruled': 'only a report, which nothing acts on',
   'Member.status.manifestSources': 'without it, no command is refused',
+  'Instance.status.standby.copy.seenAt': 'only a report, which counts from level 7 on',
+  'BackupSchedule.status.destination': 'only a report; without it, a directory counts as local',
+  'MaintenanceReview.status.instances.*.backup': 'only a report, which nothing acts on',
   'GitRepository.status.contested': 'only a report, which nothing acts on',
   'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
 };

@@ -38,6 +38,18 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
     spec: { action: 'Rebuild', of: { kind: 'Instance', name: 'web' }, ...spec },
   });
 
+  it('leaves no standby copy, except one that a healing has promoted', () => {
+    const standby = { member: 'b', pool: 'local', copy: { serial: 1, at: creationTimestamp } };
+    const conditions = [{ type: 'StandbyFresh' }, { type: 'Healable' }, { type: 'Ready' }];
+    const restoreWith = (status) =>
+      restore('instances', buildInstance('db', { status: { standby, conditions, ...status } })).status;
+    assert.deepEqual(restoreWith({ member: 'a' }), { member: 'a', conditions: [{ type: 'Ready' }] });
+    assert.deepEqual(
+      restoreWith({ member: 'b', epoch: 2, healed: { epoch: 2, disk: 'Standby' } }).standby,
+      standby,
+    );
+  });
+
   it('does not erase a disk that has been used since', () => {
     const request = { name: 'op', uid: 'own', action: 'Rebuild', diskID: 'd-0', phase: 'Started' } as const;
     const status = { imageDigest: 'sha256:1', diskID: 'd-0', operation: request };

@@ -50,3 +50,32 @@ describe('api/status-summary: an instance that is not ready', () => {
       assert.equal(isProblem(instance, seconds * 1_000), want);
     });
 });
+
+describe('api/status-summary: protection that was asked for and is missing', () => {
+  const standby = { standby: { everySeconds: 60 } };
+  const copying = { standby: { next: { serial: 1 } } };
+  for (const [title, kind, spec, type, reason, more, seconds, want] of [
+    ['a copy that is too old', 'Instance', standby, 'StandbyFresh', 'TooOld', copying, 0, true],
+    ['a copy for which there is no member', 'Instance', standby, 'StandbyFresh', 'NoCopy', {}, 0, true],
+    ['a first copy that has just begun', 'Instance', standby, 'StandbyFresh', 'NoCopy', copying, 29, false],
+    ['a first copy that does not end', 'Instance', standby, 'StandbyFresh', 'NoCopy', copying, 30, true],
+    ['a copy that no healing would use', 'Instance', standby, 'Healable', 'HealingOff', {}, 0, true],
+    ['a lost image', 'Instance', { healing: 'recreate' }, 'Healable', 'NoImage', {}, 0, true],
+    ['a shared disk without healing', 'Instance', {}, 'Healable', 'HealingOff', {}, 600, false],
+    ['a refused snapshot', 'Instance', {}, 'SnapshotsTaken', 'SnapshotRefused', {}, 0, true],
+    ['a failed snapshot of a volume', 'StorageVolume', {}, 'SnapshotsTaken', 'SnapshotFailed', {}, 0, true],
+  ])
+    it(`${title} is ${want ? 'a' : 'no'} problem`, () => {
+      const missing = {
+        type,
+        status: 'False',
+        reason,
+        message: 'why',
+        lastTransitionTime: '1970-01-01T00:00:00Z',
+      };
+      const conditions = [{ type: 'Ready', status: 'True' }, missing];
+      const status = { state: 'Running', member: 'n1', conditions, ...more };
+      const object = { apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name: 'db' }, spec, status };
+      assert.equal(isProblem(object, seconds * 1_000), want);
+    });
+});

@@ -1,8 +1,12 @@
+import type { ComponentChildren } from 'preact';
+
 import { describeCapture } from '../../../src/api/capture/consistency.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { instanceProfiles, instanceType } from '../../../src/api/defaults.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, members } from '../../../src/api/generated/resources.ts';
 import { describeDiskAfterHealing } from '../../../src/api/healing/describe-disk-after-healing.ts';
+import { locateStandbyCopy, standbyFreshCondition } from '../../../src/api/healing/standby.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { formatPath, listFineChanges, type Path } from '../../model/changes.ts';
@@ -13,7 +17,7 @@ import { UsageCard } from '../usage-card.tsx';
 
 export function InstanceCards({ instance }: { readonly instance: Instance }) {
   const { metadata, spec, status = {} } = instance;
-  const { member, addresses = [], startedAt, standby, claim } = status;
+  const { member, addresses = [], startedAt, claim } = status;
   return (
     <>
       <UsageCard object={instance} />
@@ -35,20 +39,24 @@ export function InstanceCards({ instance }: { readonly instance: Instance }) {
             ['Started', startedAt && <Ago at={startedAt} />],
             ['Claimed by', claim?.holder],
             ['Snapshots', spec.snapshots?.schedule],
-            [
-              'Standby copy',
-              standby && (
-                <>
-                  on {standby.member} <Ago at={standby.copy?.at} />
-                  {standby.copy && ` (${describeCapture(standby.copy.capture)})`}
-                </>
-              ),
-            ],
+            ['Standby copy', drawStandby(instance)],
           ]}
         />
       </Card>
       <Placement instance={instance} />
       <Settings instance={instance} />
+    </>
+  );
+}
+
+/** Shows a copy only if the cluster counts it, and otherwise why it does not. */
+function drawStandby({ status }: Instance): ComponentChildren {
+  const fresh = findCondition(status, standbyFreshCondition);
+  if (fresh?.status !== 'True') return fresh && capitalize(fresh.message);
+  const { member, copy } = locateStandbyCopy(status?.standby) ?? {};
+  return (
+    <>
+      on {member} <Ago at={copy?.at} /> ({describeCapture(copy?.capture)})
     </>
   );
 }

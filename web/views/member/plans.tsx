@@ -1,20 +1,19 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 
-import { lastBackupTimeByInstance } from '../../../src/api/cluster/backup-times.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type {
   MaintenanceReviewSpec,
   MaintenanceReviewStatus,
 } from '../../../src/api/generated/maintenance-review.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
-import { instances, members, restorePoints } from '../../../src/api/generated/resources.ts';
+import { instances, members } from '../../../src/api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../../src/api/names.ts';
 import { parseKey } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
 import { describeError } from '../../api/request.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { getObject, listObjects } from '../../api/objects.ts';
+import { getObject } from '../../api/objects.ts';
 import { profilesInNamespaceOf } from '../../api/relations.ts';
 import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
 import { toDelete, toPatch } from '../../model/writes.ts';
@@ -80,19 +79,27 @@ function Loss({ loss }: { readonly loss: NonNullable<MaintenanceReviewStatus['lo
   );
 }
 
+function drawBackup(backup: Entries[number]['backup']): ComponentChildren {
+  return (
+    backup && (
+      <>
+        {backup.takenAt === undefined ? 'None' : <Ago at={backup.takenAt} />}
+        {backup.problem !== undefined && <p class="second-line">{capitalize(backup.problem)}</p>}
+      </>
+    )
+  );
+}
+
 function PlanTable({ entries }: { readonly entries: Entries }) {
-  const points = entries.some(({ action }) => action === 'Down') ? listObjects(restorePoints) : undefined;
-  const isKnown = points?.isLoaded === true && points.refusal === undefined;
-  const backups = isKnown ? lastBackupTimeByInstance(points.items, listObjects(instances).items) : undefined;
-  const describeBackup = (at: string | undefined) => (at === undefined ? 'None' : <Ago at={at} />);
+  const hasBackups = entries.some(({ backup }) => backup !== undefined);
   return (
     <SmallTable
-      heads={['Instance', 'Action', 'Details', ...(backups ? ['Newest backup'] : [])]}
+      heads={['Instance', 'Action', 'Details', ...(hasBackups ? ['Newest backup'] : [])]}
       rows={entries.map(({ name, action, to, message, ...entry }) => [
         <ObjectLink to={{ resource: instances, ...parseKey(name) }}>{name}</ObjectLink>,
         deeds[action] + (to === undefined ? '' : ` ${action === 'Move' ? 'to' : 'on'} ${to}`),
         message ?? (action === 'Move' ? describeMove(name) : describeDisk(entry)),
-        ...(backups ? [describeBackup(backups.get(name))] : []),
+        ...(hasBackups ? [drawBackup(entry.backup)] : []),
       ])}
       empty="No instances are affected."
       maxRows={1_000}

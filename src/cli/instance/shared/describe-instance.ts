@@ -3,6 +3,7 @@ import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { describeDiskAfterHealing } from '../../../api/healing/describe-disk-after-healing.ts';
+import { snapshotsTakenCondition } from '../../../api/healing/missing-protection.ts';
 import { findDisruptionClaim } from '../../../api/instance/claim.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { findDeferredChangeMessage, classifyProgress } from '../../../api/instance/instance-progress.ts';
@@ -63,6 +64,7 @@ function describeHealing({ status }: Instance): readonly (readonly [string, stri
   return [
     ['Standby', fresh?.message],
     ['Healable', healable && `${healable.status === 'True' ? 'yes' : 'no'}, ${healable.message}`],
+    ['Snapshot schedule', findCondition(status, snapshotsTakenCondition)?.message],
     ['Healed', healed && `${healed.at}, ${describeDiskAfterHealing(healed)}`],
   ];
 }

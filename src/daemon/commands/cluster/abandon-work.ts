@@ -8,6 +8,9 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { Operation } from '../../../api/generated/operation.ts';
 import { backupRestores, instances, operations, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { healableCondition } from '../../../api/healing/run-lease.ts';
+import { findPromotedStandbyCopy, standbyFreshCondition } from '../../../api/healing/standby.ts';
+import { survivableCondition } from '../../../api/healing/survivable.ts';
 import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
 import type { WriteOperation } from '../../../consensus/store/store.ts';
 import type { PlanObjectRewrites } from './create-object-rewriter.ts';
@@ -39,7 +42,7 @@ export function abandonOperations(
 ): readonly WriteOperation[] {
   return [
     ...revise(operations, (operation) => failOperation(operation, cause, nowMs)),
-    ...revise(instances, withdrawRequests),
+    ...revise(instances, (one) => withdrawRequests(cause === 'restored' ? forgetStandbyCopy(one) : one)),
     ...revise(storageVolumes, withdrawRequests),
   ];
 }
@@ -63,6 +66,15 @@ function failOperation(operation: Operation, cause: Cause, nowMs: number): Opera
   if (status?.outcome !== undefined) return operation;
   const finishedAt = formatTimestamp(nowMs - backdateMs);
   return { ...operation, status: { ...status, outcome: { phase: 'Failed', ...causes[cause] }, finishedAt } };
+}
+
+/** The copy that a backup names has been overwritten since, or is on a host that is gone. One that a healing has promoted is the disk. */
+function forgetStandbyCopy(instance: Instance): Instance {
+  if (instance.status?.standby === undefined || findPromotedStandbyCopy(instance) !== undefined)
+    return instance;
+  const claims = [standbyFreshCondition, healableCondition, survivableCondition];
+  const conditions = instance.status.conditions?.filter(({ type }) => !claims.includes(type));
+  return { ...instance, status: { ...instance.status, conditions, standby: undefined } };
 }
 
 /** Marks `spec.rebuild` and `spec.restore` as done instead of removing them, because a manifest would set them again. */

@@ -370,6 +370,9 @@ export function createInstanceDisks({
     has: async (pool, volume, signal) =>
       (await look(await requirePlace(pool), signal)).volumes.some(({ name }) => name === volume),
 
+    list: async (pool, signal) =>
+      (await look(await requirePlace(pool), signal)).volumes.map(({ name }) => name),
+
     async locate(volume, signal) {
       const { reached } = await lookAround(await records.list(), signal);
       return reached.find(({ observed }) => observed.volumes.some(({ name }) => name === volume))?.pool.name;

@@ -70,6 +70,8 @@ export interface InstanceDisks {
   ): Promise<DiskRemoval>;
   /** Whether the pool has the volume. Does not attach it. */
   has(pool: string, volume: string, signal: AbortSignal): Promise<boolean>;
+  /** Returns the names of the pool's volumes. */
+  list(pool: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Returns the reachable pool that has the volume. */
   locate(volume: string, signal: AbortSignal): Promise<string | undefined>;
   measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;

@@ -321,10 +321,15 @@ async function findReplacement(
 
 function describeMissing({ events }: PrepareDiskDeps, stored: Instance, pool: string): BlockedResolution {
   const reason = 'RootDiskGone';
+  const fromCopy =
+    stored.status?.standby?.copy === undefined || stored.status.standby.member === stored.status.member
+      ? ''
+      : 'stop musterd on this member until the instance is healed from its standby copy, ';
   const message =
     `its root disk was created on this member and is missing from pool ${pool}. An empty one is not ` +
-    'created in its place. The instance continues when the disk is back; if the disk is lost, run ' +
-    '"muster backup restore", or delete and recreate the instance';
+    'created in its place. The instance continues when the disk is back; if the disk is lost, ' +
+    fromCopy +
+    'run "muster backup restore", or delete and recreate the instance';
   if (findCondition(stored.status, 'Prepared')?.reason !== reason) {
     events.record(stored, 'Warning', reason, message);
   }

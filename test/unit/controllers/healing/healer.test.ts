@@ -37,15 +37,21 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     listHealed: () => cached.filter((one) => one.status?.healed !== undefined),
     bootOf: () => bootSettings({}),
     evaluateHealable: () => ({ status: 'True', reason: 'Recreatable', message: '' }),
+    checksStandbys: () => true,
     findPlace: () => ({ kind: 'found', member: 'b', message: '' }),
     ...differences,
   };
   /** A new leader looks once a second for so long. Answers where the instances are, and what is said of the member. */
-  return async (seconds: number): Promise<string> => {
+  return async (seconds: number, answer?: (standby: object) => object): Promise<string> => {
     const healer = new Healer(deps);
     const getMember = async () => (await clusterApi.get(members, lost.metadata)) ?? lost;
     for (let count = 0; count < seconds; count += 1) {
       await healer.look(await getMember(), neverAborted);
+      for (const { metadata, status: { standby } = {} } of (await clusterApi.list(instances, {})).items)
+        if (answer !== undefined && standby?.check !== undefined) {
+          const patch = { status: { standby: { check: null, ...answer(standby) } } };
+          await clusterApi.mergePatch(instances, metadata, patch, { subresource: 'status' });
+        }
       cached = (await clusterApi.list(instances, {})).items;
       await clock.advance(1_000);
     }
@@ -111,6 +117,36 @@ describe('controllers/healing/healer', () => {
           : { kind: 'found', member: 'b', message: '' },
     });
     assert.match(await lead(45), /^abb .*default\/1: no room/);
+  });
+
+  describe('with standby copies', () => {
+    const copied = {
+      standby: { member: 'b', pool: 'local', copy: { serial: 1, at: '1999-01-01T00:00:00Z' } },
+    };
+    const evaluateHealable = ({ status }) =>
+      status.standby.copy === undefined
+        ? { status: 'False', reason: 'NoStandby', message: 'none' }
+        : { status: 'True', reason: 'HasStandby', message: '' };
+    const confirm = ({ check }) => ({ copy: { seenAt: check } });
+
+    it('heals only after their member has found them', async () => {
+      const lead = openCluster({ evaluateHealable }, copied);
+      assert.match(await lead(100), /^aaa .*member b has not confirmed/);
+      assert.match(await lead(45, confirm), /^bbb/);
+    });
+
+    it('leaves an instance on its member if its copy is gone', async () => {
+      const lead = openCluster({ evaluateHealable }, copied);
+      assert.match(await lead(100, () => ({ copy: null })), /^aaa/);
+    });
+
+    it('keeps the lease while a copy is unconfirmed, and recreates nothing from an image', async () => {
+      const verdict = { status: 'Unknown', reason: 'StandbyUnconfirmed', message: 'b is offline' };
+      const lead = openCluster({ evaluateHealable: () => ({ ...verdict }) }, copied);
+      assert.match(await lead(100), /^aaa .*b is offline/);
+      Object.assign(verdict, { status: 'True', reason: 'HasStandby' });
+      assert.match(await lead(45, confirm), /^bbb/);
+    });
   });
 
   it('needs no confirmation from a member that failed before it took over an instance', async () => {

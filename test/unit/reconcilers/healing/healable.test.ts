@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice, InstanceSpec, InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { evaluateHealable, type HealableFacts } from '../../../../src/reconcilers/healing/healable.ts';
-import { buildInstance } from '../../../support/build-objects.ts';
+import { planRecovery, type RecoveryFacts } from '../../../../src/reconcilers/recovery/plan-recovery.ts';
+import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
+import { buildRecoveryFacts } from '../../../support/controllers/recovery-facts.ts';
 
 describe('reconcilers/healing/healable', () => {
   const having = (device: InstanceDevice) => ({ devices: new Map([['one', device]]) });
@@ -11,7 +12,7 @@ describe('reconcilers/healing/healable', () => {
   const cases: readonly (readonly [
     string,
     Partial<InstanceSpec>,
-    Partial<HealableFacts>,
+    Partial<RecoveryFacts>,
     string | undefined,
     InstanceStatus?,
   ])[] = [
@@ -33,6 +34,13 @@ describe('reconcilers/healing/healable', () => {
       { hasSnapshots: true, hasImage: false },
       'SharedDisk',
       shared,
+    ],
+    [
+      'a shared disk that is missing',
+      {},
+      {},
+      'NoDisk',
+      { ...shared, conditions: [buildCondition('Prepared', { status: 'False', reason: 'RootDiskGone' })] },
     ],
     ['a shared disk that is to stay', { healing: 'never' }, {}, undefined, shared],
     ['a shared disk that may be half made', {}, { isPoolShared: true }, 'NoDisk'],
@@ -58,23 +66,13 @@ describe('reconcilers/healing/healable', () => {
       copied,
     ],
     ['a copy that was not', { standby }, { lastHeardMs: 61_000 }, 'StandbyTooOld', copied],
-    ['a copy from before a restore', { standby }, { isCopySuperseded: true }, 'StandbySuperseded', copied],
+    ['a copy from before a restore', { standby }, {}, 'StandbySuperseded', { ...copied, rebuilt: 'now' }],
     ['a copy on its own member', { standby }, {}, 'NoStandby', { ...copied, member: 'b' }],
   ];
   for (const [name, spec, facts, want, status = {}] of cases) {
     it(`evaluates ${name}`, () => {
-      const usual = {
-        isHealingOn: true,
-        devices: new Map(),
-        evacuation: 'auto' as const,
-        hasImage: true,
-        hasSnapshots: false,
-        isPoolShared: false,
-        freeVolumes: [],
-        lastHeardMs: 0,
-      };
       const instance = buildInstance('web', { spec: { healing: 'recreate', ...spec }, status });
-      assert.equal(evaluateHealable(instance, { ...usual, ...facts })?.reason, want);
+      assert.equal(planRecovery(instance, buildRecoveryFacts(facts)).healable?.reason, want);
     });
   }
 });

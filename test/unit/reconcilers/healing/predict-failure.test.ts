@@ -39,7 +39,7 @@ function buildDeps(members: string, running: readonly Instance[]): FailureDeps {
     findPlace: () =>
       isFull ? { kind: 'none', reason: '', message: 'full' } : { kind: 'found', member: 'b', message: '' },
     supposeLost: (_lost, ask) => ask(() => (isFull = true)),
-    evaluateHealable: ({ status }) => findCondition(status, 'Healable'),
+    planRecovery: ({ status }) => ({ healable: findCondition(status, 'Healable') }),
     startBlockerOf: () => undefined,
     findDependency: indexDependencies(running),
     requiresFencing: () => false,

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import type { InstanceStandby, InstanceStatus } from '../../../../src/api/generated/instance.ts';
-import { planStandby, describeStandby } from '../../../../src/reconcilers/healing/standby.ts';
+import { planStandby } from '../../../../src/reconcilers/healing/standby.ts';
 import { findSurvivalProblem } from '../../../../src/reconcilers/healing/survival.ts';
+import { describeStandby } from '../../../../src/reconcilers/recovery/describe-standby.ts';
+import { planRecovery } from '../../../../src/reconcilers/recovery/plan-recovery.ts';
 import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
+import { buildRecoveryFacts } from '../../../support/controllers/recovery-facts.ts';
 
 const nowMs = 1_000_000;
 const stray = {
@@ -45,7 +48,7 @@ describe('reconcilers/healing/standby', () => {
     ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
     ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
     ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
-    ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Fresh'],
+    ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Unconfirmed'],
     ['takes another when that copy is too old', {}, copied('off', 421), 'b,4@off,5,TooOld'],
     ['keeps what it has while the named member cannot', { member: 'off' }, copied('b', 1), 'b,4,,Fresh'],
     ['takes another when it has moved to its copy', { member: 'a' }, copied('a', 1), 'b,,1,NoCopy'],
@@ -103,7 +106,7 @@ describe('reconcilers/healing/standby', () => {
       spec: { standby: { everySeconds: 60 } },
       status: { member: 'a', standby: { member: 'b', pool: 'local', copy } },
     });
-    assert.equal(describeStandby(object, undefined, { nowMs, volumes: [] })?.reason, 'Incomplete');
+    assert.equal(describeStandby(object, { reason: 'Fresh' }, {}).reason, 'Incomplete');
     const fate = { name: 'default/db', action: 'Heal', disk: 'Standby', message: 'why' } as const;
     assert.equal(
       findSurvivalProblem({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }),
@@ -119,8 +122,11 @@ describe('reconcilers/healing/standby', () => {
         status: { member: 'a', epoch: 1, imageDigest: 'd', ...status },
       });
       const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts, ...more };
-      const { standby, problem } = planStandby(web, { ...facts, getMember: (one) => members.get(one) });
-      const said = describeStandby({ ...web, status: { ...web.status, standby } }, problem, facts);
+      const getMember = (one: string) => members.get(one);
+      const { standby, problem } = planStandby(web, { ...facts, getMember });
+      const planned = { ...web, status: { ...web.status, standby } };
+      const verdict = planRecovery(planned, buildRecoveryFacts({ getMember, nowMs })).standby;
+      const said = verdict && describeStandby(planned, verdict, { ...more, problem });
       const copy = [standby?.copy?.serial, standby?.former?.member].filter(Boolean).join('@');
       assert.equal([standby?.member, copy, standby?.next?.serial, said?.reason].join(), want);
     });
