@@ -23,16 +23,25 @@ export interface IdShiftRange {
 /** What both ends of an rsync session must agree on. Without ranges, the stream has the IDs that the container sees. */
 export interface RsyncOptions {
   readonly hardLinks: boolean;
+  /** The receiver skips no file by its size and mtime, because it got them while the sender's container ran. */
+  readonly ignoreTimes?: boolean;
   readonly uids?: readonly IdShiftRange[] | undefined;
   readonly gids?: readonly IdShiftRange[] | undefined;
 }
 
 const maxRanges = 64;
 
-export function formatRsyncQuery({ hardLinks, uids = [], gids = [] }: RsyncOptions): Record<string, string> {
+export function formatRsyncQuery(options: RsyncOptions): Record<string, string> {
+  const { hardLinks, ignoreTimes = false, uids = [], gids = [] } = options;
   const format = (ranges: readonly IdShiftRange[]): string =>
     ranges.map(({ inside, stored, count }) => `${inside}:${stored}:${count}`).join();
-  return { stdin: 'true', hardLinks: `${hardLinks}`, uids: format(uids), gids: format(gids) };
+  return {
+    stdin: 'true',
+    hardLinks: `${hardLinks}`,
+    uids: format(uids),
+    gids: format(gids),
+    ...(ignoreTimes && { ignoreTimes: 'true' }),
+  };
 }
 
 export function readRsyncQuery(query: URLSearchParams): RsyncOptions {
@@ -53,5 +62,10 @@ export function readRsyncQuery(query: URLSearchParams): RsyncOptions {
       `${name} must be at most ${maxRanges} ranges as INSIDE:STORED:COUNT, and one must begin at 0`,
     );
   };
-  return { hardLinks: query.get('hardLinks') === 'true', uids: read('uids'), gids: read('gids') };
+  return {
+    hardLinks: query.get('hardLinks') === 'true',
+    uids: read('uids'),
+    gids: read('gids'),
+    ...(query.get('ignoreTimes') === 'true' && { ignoreTimes: true }),
+  };
 }

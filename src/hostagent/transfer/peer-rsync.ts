@@ -79,6 +79,7 @@ export async function* receiveFromPeer(
   const rsync = [
     ...['rsync', '--server', `-l${hardLinks ? 'H' : ''}ogDtpre.iLsfx`, ...sharedOptions, timeout],
     ...['--super', '--modify-window=-1', ...adoptRoot('--usermap', uids), ...adoptRoot('--groupmap', gids)],
+    ...(reception.ignoreTimes === true ? ['--ignore-times'] : []),
     ...['.', '/volume/'],
   ];
   const words = isHostRoot ? rsync : ['sh', '-c', withoutNodesScript, 'receive', ...rsync];

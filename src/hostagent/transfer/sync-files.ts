@@ -7,6 +7,7 @@ import { asContainerRoot, type OwnedTree } from '../storage/content/as-container
 import { scanCopyRequirements } from '../storage/content/scan-copy-requirements.ts';
 import { copyTimeoutMs } from '../storage/content/copy-files.ts';
 import { extractTree } from '../storage/content/extract-archive.ts';
+import { fileTimesScript } from '../storage/content/file-times.ts';
 import { collectSubvolumes, recreateSubvolumes } from '../storage/content/subvolumes.ts';
 import type { CopyPrivileges, TreeCopyRequirements } from '../storage/content/tree-copy-requirements.ts';
 import {
@@ -66,12 +67,15 @@ sed -z -i '/^just now /d' ${indexFile}.new
 mv ${indexFile}.new ${indexFile}
 `;
 
-/** A write through mmap updates no timestamp until the page is flushed, so recently changed files count as still changing. */
+// The receiver does not keep a line that begins with "just now", so the next pass reads that file again.
+const indexScript = `${fileTimesScript}
+flush_times "$1"
+exec find "$1" -type f \\( -newerct "$settled" -printf 'just now ./%P\\0' -o -printf '%i %C@ ./%P\\0' \\)
+`;
+
 export function buildFileIndexCommand(tree: OwnedTree, isChanging: boolean): StreamedCommand {
-  const lines = ['(', '-cmin', '-2', '-printf', 'just now ./%P\\0', '-o', '-printf', '%i %C@ ./%P\\0', ')'];
-  const find = ['find', `${tree.directory}/rootfs`, '-type', 'f', ...lines];
   return {
-    ...asContainerRoot(tree, find),
+    ...asContainerRoot(tree, ['sh', '-c', indexScript, 'index', `${tree.directory}/rootfs`]),
     doing: `listing ${tree.directory}`,
     tolerated: isChanging ? [1] : [],
   };

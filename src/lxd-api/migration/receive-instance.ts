@@ -42,11 +42,15 @@ export async function receiveInstance(
         peer.send({ ...rsyncTransport, criu, snapshotNames, refresh: existing !== undefined });
       },
       async write(snapshot) {
-        const query = formatRsyncQuery({ hardLinks, ...readIdmap((snapshot ?? offer).idmap) });
-        const path = subresourcePath(draft.metadata, 'files', { ...query, rsync: 'receive' });
-        await peer.sync(path);
-        // LXD sends the files of a running container twice.
-        if (snapshot === undefined && criu !== undefined) await peer.sync(path);
+        const options = { hardLinks, ...readIdmap((snapshot ?? offer).idmap) };
+        const pathOf = (ignoreTimes: boolean): string =>
+          subresourcePath(draft.metadata, 'files', {
+            ...formatRsyncQuery({ ...options, ignoreTimes }),
+            rsync: 'receive',
+          });
+        await peer.sync(pathOf(false));
+        // LXD sends the files of a running container twice, and does not flush them first: see `file-times.ts` of the host agent.
+        if (snapshot === undefined && criu !== undefined) await peer.sync(pathOf(true));
       },
     };
     if (existing !== undefined)

@@ -8,6 +8,7 @@ import {
 } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
+import { fileTimesScript } from './file-times.ts';
 
 export const copyTimeoutMs = 60 * 60_000;
 
@@ -34,14 +35,13 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 [ -d "$2/rootfs" ] || { echo "$1 has no root file system" >&2; exit 1; }
 `;
 
-// Lists each entry with its inode and ctime, which a program cannot preserve, copies, and lists the copy. The first list leaves out the files
-// of the last seconds, because a write may still be under way. A write through mmap sets the ctime only if its page has
-// been flushed, which never happens on tmpfs. Errors are left to the second pass, which repeats whatever is missing.
-const precopyScript = `
+// Lists each entry with its inode and ctime, which a program cannot preserve, copies, and lists the copy. The first list leaves out the
+// entries whose ctime cannot be trusted. Errors are left to the second pass, which repeats whatever is missing.
+const precopyScript = `${fileTimesScript}
 cd -- "$1" || exit
-[ "$(stat -f -c %T .)" = tmpfs ] ||
-  find ./rootfs ! -newerct '5 seconds ago' -printf '%i,%C@ %y,%n %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
-touch -- "$2/index" "$2/index.copied" && sync -f . || exit
+flush_times .
+find ./rootfs ! -newerct "$settled" -printf '%i,%C@ %y,%n %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
+touch -- "$2/index" "$2/index.copied" || exit
 problems=$(LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>&1) || [ $? = 1 ] || exit
 cd -- "$2" || exit
 printf %s "$problems" | grep -q -v -e ': No such file or directory$' -e '^ERROR: ld.so: ' ||
@@ -54,7 +54,9 @@ printf %s "$problems" | grep -q -v -e ': No such file or directory$' -e '^ERROR:
 // ended. A container's IDs cannot run muster-disk from a private home directory.
 const changesScript = `#!/bin/bash
 set -e -o pipefail
+${fileTimesScript}
 cd -- "$1"
+publish_times .
 find . -ignore_readdir_race -printf '%i,%C@ %y,%n %p\\0' \\
   \\( -type d -fprintf "$2/index.now" '%T@ d,%n %p\\0' -o -fprintf "$2/index.now" '%T@,%s %y,%n %p\\0' \\) |
   sort -z -T "$2" -S 64M | comm -z -13 "$2/index" - >"$2/index.changed"
