@@ -318,6 +318,31 @@ spec:
                       description: Its version in the bucket.
                       type: string
                       x-muster-ref: none
+                    digest:
+                      description: Its SHA-256. Keep it outside the cluster, and pass it as --list-digest after a break-in.
+                      type: string
+                      maxLength: 71
+                      x-muster-ref: none
+                tampering:
+                  description: >-
+                    Present if a run has found that someone else has deleted, overwritten or forged locked backups. It stays until
+                    the runs have found no sign for spec.lockDays, or spec.to changes.
+                  type: object
+                  required: [firstSeenAt, lastSeenAt, message]
+                  properties:
+                    firstSeenAt:
+                      description: When a run first found a sign.
+                      type: string
+                      format: date-time
+                    lastSeenAt:
+                      description: When a run last found one.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What that run found.
+                      type: string
+                      maxLength: 2000
+                      x-muster-ref: none
                 destination:
                   description: What the schedule's member found when it last listed the destination.
                   type: object

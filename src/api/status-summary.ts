@@ -16,7 +16,12 @@ import { listNetworkProblems } from './network/network-problems.ts';
 import { cannotMoveReason, describeMove } from './placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
-import { isOverdue, explainInactiveSchedule, findObjectLockProblem } from './cluster/backup.ts';
+import {
+  describeTampering,
+  isOverdue,
+  explainInactiveSchedule,
+  findObjectLockProblem,
+} from './cluster/backup.ts';
 import { contestedCondition } from './cluster/git.ts';
 import { suspendedByRestoreCondition } from './cluster/restored-repository.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
@@ -183,6 +188,8 @@ export function findRestartReason({ status }: Instance): string | undefined {
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */
 function evaluateSchedule(schedule: BackupSchedule, nowMs: number): StatusSummary {
+  const tampering = describeTampering(schedule);
+  if (tampering !== undefined) return { tone: 'bad', word: 'Tampered', reason: tampering };
   const { lastRun } = schedule.status ?? {};
   if (lastRun !== undefined && lastRun.state !== 'Complete')
     return {

@@ -21,6 +21,14 @@ export function nameDiskFile(uid: string): string {
   return `disk-${uid}`;
 }
 
+/** Lists the files without which a backup cannot be opened, as paths in the destination. */
+export function listOpeningPaths({
+  id,
+  isEncrypted,
+}: Pick<BackupHeader, 'id' | 'isEncrypted'>): readonly string[] {
+  return [`${id}/${labelFile}`, `${id}/${indexFile}${isEncrypted ? '.age' : ''}`];
+}
+
 /** Checks the fields by which backups are named and ordered. The format implies the others. */
 export function isBackupHeader(value: unknown): value is BackupHeader {
   return (
@@ -96,6 +104,16 @@ export class BackupDirectory {
     )
       return index as unknown as BackupIndex; // the fields checked above imply the other fields
     throw new Error(`${this.#id}/${this.#nameOf(indexFile)} is damaged`);
+  }
+
+  /** Lists the backup's own files and its restic snapshots, as paths in the destination. */
+  listPaths({ store, items }: BackupIndex): readonly string[] {
+    const contents = [store, ...items].map(({ file, restic }) =>
+      restic ? `${restic.repository}/snapshots/${restic.snapshot}` : `${this.#id}/${this.#nameOf(file)}`,
+    );
+    return [
+      ...new Set([...listOpeningPaths({ id: this.#id, isEncrypted: this.#key !== undefined }), ...contents]),
+    ];
   }
 
   writeLabel(label: BackupHeader, signal: AbortSignal): Promise<void> {

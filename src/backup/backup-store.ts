@@ -56,6 +56,8 @@ export interface VersionedStore {
   requireObjectLock(signal: AbortSignal): Promise<number>;
   /** Locks a version in compliance mode until a whole second. Returns the end of its lock, as read back, which may be later. */
   lock(version: VersionRef, untilMs: number, signal: AbortSignal): Promise<number>;
+  /** Returns the end of a version's lock in compliance mode, or 0 if it has none or does not exist. */
+  readLock(version: VersionRef, signal: AbortSignal): Promise<number>;
 }
 
 export interface BucketAccess {

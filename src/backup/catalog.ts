@@ -15,11 +15,6 @@ export function nameBackup(schedule: string, nowMs: number): string {
   return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
 }
 
-/** Returns the time in a backup's ID, or NaN. */
-export function findStartMs(id: string): number {
-  return Date.parse(id.replace(/^.*-(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)-\w+$/, '$1-$2-$3T$4:$5:$6Z'));
-}
-
 /** Splits the path of one backup's directory into its destination and ID. Returns undefined if the name is not a backup ID. */
 export function splitBackupDirectory(
   directory: string,

@@ -2,12 +2,20 @@ import { secrets } from '../api/builtin.ts';
 import { decodeSecretText } from '../api/formats/secret-text.ts';
 import type { BackupSchedule } from '../api/generated/backup-schedule.ts';
 import { systemNamespace } from '../api/names.ts';
+import { systemClock } from '../base/clock.ts';
 import { refuseIfIsolated } from '../base/isolation.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
 import { parseKey, type BackupKey } from './encryption.ts';
 import { findLockedBackup } from './lock/locked-backups.ts';
+import {
+  openStoreAtVersions,
+  readOwnVersionList,
+  readUntilMs,
+  type OwnVersionList,
+  type VersionList,
+} from './lock/version-list.ts';
 import { openBackupStore } from './open-backup-store.ts';
 import type { OpenedBackup } from './open-backup.ts';
 
@@ -23,11 +31,13 @@ export interface DestinationDeps {
 export interface BackupDestination {
   readonly backupStore: BackupStore;
   readonly key: BackupKey | undefined;
+  /** The schedule's newest list. The cluster has its digest, so a false list cannot replace it. */
+  readonly versionList?: OwnVersionList | undefined;
 }
 
 export async function openBackupDestination(
   deps: DestinationDeps,
-  { spec }: BackupSchedule,
+  { spec, status }: BackupSchedule,
   signal: AbortSignal,
 ): Promise<BackupDestination> {
   const { to, region, credentialsSecretName = '', keySecretName } = spec;
@@ -42,24 +52,48 @@ export async function openBackupDestination(
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
   };
   const backupStore = await openBackupStore(to, readAccess, resolved);
-  if (keySecretName === undefined) return { backupStore, key: undefined };
+  const versionList = status?.versionList?.to === to ? status.versionList : undefined;
+  if (keySecretName === undefined) return { backupStore, key: undefined, versionList };
   const { need } = await readSecret(deps, keySecretName, signal);
-  return { backupStore, key: await parseKey(need('key'), `Secret ${keySecretName}`) };
+  return { backupStore, key: await parseKey(need('key'), `Secret ${keySecretName}`), versionList };
 }
 
 /** Opens a finished backup of either format with its schedule's credentials and key. */
 export async function openBackupAtDestination(
-  { backupStore, key }: BackupDestination,
+  destination: BackupDestination,
   id: string,
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
-  const locked = await findLockedBackup(backupStore, id, signal);
-  const directory = new BackupDirectory(locked?.backupStore ?? backupStore, id, key);
+  const { key } = destination;
+  const directory = new BackupDirectory(await chooseStore(destination, id, signal), id, key);
   const label = await directory.readLabel(signal);
   if (label === undefined || label.state === 'Unfinished') throw new Error(`backup ${id} not found`);
   if (label.isEncrypted !== (key !== undefined))
     throw new Error(`backup ${id} was not written with the schedule's current key`);
   return { label, index: await directory.readIndex(signal), directory };
+}
+
+/** Returns undefined once its locks have ended, because later prunes may then have removed what it names. */
+export async function readLockedList(
+  { backupStore: { versions }, versionList }: BackupDestination,
+  signal: AbortSignal,
+): Promise<VersionList | undefined> {
+  if (versions === undefined || versionList === undefined) return undefined;
+  return readUntilMs(versionList.path) > systemClock.now()
+    ? readOwnVersionList(versions, versionList, signal)
+    : undefined;
+}
+
+async function chooseStore(
+  destination: BackupDestination,
+  id: string,
+  signal: AbortSignal,
+): Promise<BackupStore> {
+  const { backupStore } = destination;
+  const own = await readLockedList(destination, signal);
+  if (backupStore.versions !== undefined && own?.backups.some((one) => one.id === id) === true)
+    return openStoreAtVersions(backupStore.versions, own.files);
+  return (await findLockedBackup(backupStore, id, signal))?.backupStore ?? backupStore;
 }
 
 async function readSecret(

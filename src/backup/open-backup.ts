@@ -9,6 +9,7 @@ import {
   listBackupsIncludingLocked,
   throwIfTamperingSuspected,
   findExpiredBackup,
+  type BackupListing,
   type LockedBackup,
 } from './lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
@@ -17,6 +18,8 @@ import { openBackupStore, readBucketAccess } from './open-backup-store.ts';
 export interface BackupChoice {
   readonly id?: string;
   readonly keyFile?: string;
+  /** The digest of the version list through which a locked backup is read. */
+  readonly listDigest?: string;
 }
 
 export interface OpenedBackup {
@@ -28,7 +31,7 @@ export interface OpenedBackup {
 /** Opens a backup for a command-line user, without a cluster. Reports which backup it chose, and what that lacks. */
 export async function openBackup(
   given: string,
-  { id: chosen, keyFile }: BackupChoice,
+  { id: chosen, keyFile, listDigest }: BackupChoice,
   {
     environment,
     report,
@@ -38,7 +41,7 @@ export async function openBackup(
   const { place, id } = splitBackupDirectory(given) ?? { place: given, id: chosen };
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
   const destination = await openBackupStore(place, () => readBucketAccess(environment));
-  const { backupStore, label } = await locateBackup(destination, id, signal, report);
+  const { backupStore, label } = await locateBackup(destination, { id, listDigest }, signal, report);
   if (label.isEncrypted && keyFile === undefined)
     throw new Error(`${label.id} is encrypted: pass --key-file`);
   // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
@@ -50,10 +53,13 @@ export async function openBackup(
     signal,
   );
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
-  if (backupStore !== destination)
-    report(
-      `it is read from the versions that were locked from ${label.lockedAt ?? ''} until ${label.lockedUntil ?? ''}`,
-    );
+  if (backupStore !== destination) {
+    const lock =
+      label.lockedUntil === undefined
+        ? 'whose lock is not confirmed'
+        : `that were locked from ${label.lockedAt ?? ''} until ${label.lockedUntil}`;
+    report(`it is read from the versions ${lock}, by the list ${label.listDigests?.[0] ?? ''}`);
+  }
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissingBackupItems(index)) report(`it lacks ${line}`);
   return { label, index, directory };
@@ -61,15 +67,18 @@ export async function openBackup(
 
 async function locateBackup(
   backupStore: BackupStore,
-  id: string | undefined,
+  { id, listDigest }: Readonly<Record<'id' | 'listDigest', string | undefined>>,
   signal: AbortSignal,
   report: (line: string) => void,
 ): Promise<LockedBackup> {
   if (id === undefined) {
-    const label = await chooseNewest(backupStore, signal, report);
-    return (await findLockedBackup(backupStore, label.id, signal)) ?? { backupStore, label };
+    const label = chooseNewest(await listBackupsIncludingLocked(backupStore, signal, report, listDigest));
+    const locked = await findLockedBackup(backupStore, label.id, signal, undefined, listDigest);
+    return locked === undefined
+      ? { backupStore, label }
+      : { ...locked, label: { ...label, ...locked.label } };
   }
-  const locked = await findLockedBackup(backupStore, id, signal, report);
+  const locked = await findLockedBackup(backupStore, id, signal, report, listDigest);
   if (locked !== undefined) return locked;
   const labels = await listBackups(backupStore, signal, report);
   const expired = labels.some((one) => one.id === id)
@@ -80,12 +89,7 @@ async function locateBackup(
   return expired ?? { backupStore, label: chooseBackup(labels, id) };
 }
 
-async function chooseNewest(
-  backupStore: BackupStore,
-  signal: AbortSignal,
-  report: (line: string) => void,
-): Promise<BackupHeader> {
-  const listing = await listBackupsIncludingLocked(backupStore, signal, report);
+function chooseNewest(listing: BackupListing): BackupHeader {
   throwIfTamperingSuspected(listing);
   const label = chooseBackup(listing.backups, undefined);
   const newest = listing.backups.find(

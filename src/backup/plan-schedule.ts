@@ -17,9 +17,12 @@ type Running = NonNullable<BackupScheduleStatus['running']>;
 export interface FinishedRun extends CompletedBackup {
   /** Present if the schedule locks its backups. */
   readonly lock?: Error | (LockStatus & { readonly to: string });
+  /** What someone else has done to the locked backups. */
+  readonly tampering?: string | undefined;
 }
 
 const maxNamed = 20;
+const dayMs = 86_400_000;
 
 /**
  * Returns the status of a schedule for which no backup is running on this member. If a backup is to start, the status
@@ -78,7 +81,10 @@ export function buildStatusAfterRun(
   // The date is about the newest backup too, so it goes if that one is not locked.
   status.lockedUntil = lock instanceof Error ? undefined : lock?.lockedUntil;
   if (!(lock instanceof Error)) status.versionList = lock && { ...lock.versionList, to: lock.to };
-  const locked = status.lockedUntil === undefined ? '' : `; locked until ${status.lockedUntil}`;
+  status.tampering = followTampering(stored, outcome, nowMs);
+  const digest =
+    status.versionList?.digest === undefined ? '' : `, with the list digest ${status.versionList.digest}`;
+  const locked = status.lockedUntil === undefined ? '' : `; locked until ${status.lockedUntil}${digest}`;
   const added = addedBytes === undefined ? '' : `of which ${humanizeBytes(addedBytes)} were new, `;
   const held = `the store and ${index.items.length} disks and images, ${humanizeBytes(sizeBytes)}, ${added}read back and verified${locked}${describeReading(outcome)}`;
   if (missing.length === 0) {
@@ -95,6 +101,19 @@ export function buildStatusAfterRun(
     status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, maxNamed) };
   }
   return complete(stored, status, nowMs);
+}
+
+/** A finding stays for a lock period after its last sign, so that a later run does not hide it from an operator. */
+function followTampering(
+  { spec: { lockDays = 0 }, status }: BackupSchedule,
+  { lock, tampering: message }: FinishedRun,
+  nowMs: number,
+): BackupScheduleStatus['tampering'] {
+  const known = status?.tampering;
+  const now = formatTimestamp(nowMs);
+  if (message !== undefined) return { firstSeenAt: known?.firstSeenAt ?? now, lastSeenAt: now, message };
+  const isOver = !(lock instanceof Error) && Date.parse(known?.lastSeenAt ?? '') + lockDays * dayMs <= nowMs;
+  return isOver ? undefined : known;
 }
 
 function describeReading({ index, warning }: CompletedBackup): string {
@@ -147,6 +166,7 @@ function complete(
   if ((status.versionList?.to ?? spec.to) !== spec.to) {
     status.lockedUntil = undefined;
     status.versionList = undefined;
+    status.tampering = undefined;
   }
   const isDue = parseSchedule(schedule, metadata.uid ?? '');
   const after = (ms: number | undefined) =>

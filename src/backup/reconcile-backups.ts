@@ -136,13 +136,17 @@ async function run(
       running,
       signal,
     );
-  const warn = (reason: string, message: string): void => events.record(stored, 'Warning', reason, message);
+  let damage: string | undefined;
+  const warn = (reason: string, message: string): void => {
+    if (reason === 'RepositoryDamaged') damage = message;
+    events.record(stored, 'Warning', reason, message);
+  };
   const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
   const sharesImages = hasFeature(cluster?.status, 'changeTracking');
   const backUp = () => runBackup(deps, { place, spec, label, report: notify, warn, sharesImages }, signal);
   const { lockDays } = spec;
   if (lockDays === undefined) return backUp();
-  const { backupStore } = place;
+  const { backupStore, key, versionList: previous } = place;
   await requireVersionedStore(backupStore).requireObjectLock(signal);
   const taken = await backUp();
   const order = {
@@ -150,16 +154,19 @@ async function run(
     label: taken.label,
     lockDays,
     retention: spec,
-    previous: status?.versionList,
+    key,
+    previous,
     report: notify,
   };
   const lock = await tryLocking(deps, order, signal);
-  const warning = lock instanceof Error ? undefined : lock.warning;
-  if (warning !== undefined) warn('BackupsTampered', warning);
+  const finding = (lock instanceof Error ? undefined : lock.warning) ?? damage;
+  const tampering = finding && sanitizeAndTruncateLine(finding, 1_000);
+  if (tampering !== undefined) warn('BackupsTampered', tampering);
   return {
     ...taken,
     lock: lock instanceof Error ? lock : { ...lock, to: spec.to },
-    warning: warning ?? taken.warning,
+    tampering,
+    warning: tampering ?? taken.warning,
   };
 }
 

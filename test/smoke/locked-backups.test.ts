@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { describeLocks } from '../support/contracts/lock-contract.ts';
+import { describeTamperedLocks } from '../support/contracts/tampering-contract.ts';
 import { describeBreakIn } from '../support/workloads/describe-break-in.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 
@@ -19,4 +20,5 @@ describe('smoke: locked backups in MinIO', function () {
   });
   const server = describeBreakIn(cluster, async () => assert.match(await exec('cat /rows'), /^kept/));
   describeLocks(server);
+  describeTamperedLocks(server);
 });

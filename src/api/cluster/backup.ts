@@ -75,6 +75,12 @@ export function findObjectLockProblem({ spec, status }: BackupSchedule, nowMs: n
   return endsEarly ? `its locks end at ${lockedUntil}, before its next run` : undefined;
 }
 
+/** Returns what a run has found that someone else has done to the locked backups. */
+export function describeTampering({ status }: BackupSchedule): string | undefined {
+  const { firstSeenAt, message } = status?.tampering ?? {};
+  return message && `tampering, first seen at ${firstSeenAt ?? ''}: ${message}`;
+}
+
 /** The reason of a BackupRestore that failed because its spec does not fit the cluster. It has changed nothing. */
 export const restoreRejectedReason = 'Rejected';
 

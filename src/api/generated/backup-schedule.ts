@@ -169,6 +169,7 @@ export interface BackupScheduleStatus {
    */
   lockedUntil?: string | undefined;
   versionList?: BackupScheduleStatusVersionList | undefined;
+  tampering?: BackupScheduleStatusTampering | undefined;
   destination?: BackupScheduleStatusDestination | undefined;
   /**
    * The last spec.run that was handled.
@@ -199,6 +200,27 @@ export interface BackupScheduleStatusVersionList {
    * Its version in the bucket.
    */
   versionID: string;
+  /**
+   * Its SHA-256. Keep it outside the cluster, and pass it as --list-digest after a break-in.
+   */
+  digest?: string | undefined;
+}
+/**
+ * Present if a run has found that someone else has deleted, overwritten or forged locked backups. It stays until the runs have found no sign for spec.lockDays, or spec.to changes.
+ */
+export interface BackupScheduleStatusTampering {
+  /**
+   * When a run first found a sign.
+   */
+  firstSeenAt: string;
+  /**
+   * When a run last found one.
+   */
+  lastSeenAt: string;
+  /**
+   * What that run found.
+   */
+  message: string;
 }
 /**
  * What the schedule's member found when it last listed the destination.

@@ -1,28 +1,37 @@
-// Anyone with the bucket's credentials can add lists and backups, but cannot backdate them. So a backup is always read through
-// the oldest list that has it and is still locked.
+// A locked backup is read through a version list: one that the user or the cluster names, or else any, if all lists agree on it.
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { BackupHeader } from '../backup-index.ts';
 import type { BackupStore, VersionedStore } from '../backup-store.ts';
-import { findStartMs, listBackups } from '../catalog.ts';
+import { listBackups } from '../catalog.ts';
+import { createMissingPathFinder } from '../missing-paths.ts';
 import { isTransient, statusOf } from '../s3-retry.ts';
+import { groupAgreeingLists } from './compare-lists.ts';
+import { describeConflict, parallelRequests, readClaims, type ReadList } from './read-claims.ts';
+import { createLockEndReader, type ReadLockEnd } from './read-lock-ends.ts';
 import {
   type StoredVersionList,
   findVersionLists,
   versionListDirectory,
   readListedBackups,
-  readListedFiles,
+  readVersionList,
   openStoreAtVersions,
   findTampering,
 } from './version-list.ts';
 
 export interface ListedBackup extends BackupHeader {
-  /** When the server received the list through which this backup is read. */
+  /** The server's time of the list through which this backup is read. Some servers let a client choose it. */
   readonly lockedAt?: string;
+  /** As read from the server. */
   readonly lockedUntil?: string;
+  /** The digests of the lists that have this backup. */
+  readonly listDigests?: readonly string[];
+  /** Those lists name different versions of it. */
+  readonly isConflicting?: true;
 }
 
 export interface BackupListing {
@@ -39,70 +48,69 @@ export interface LockedBackup {
 
 type Warn = (line: string) => void;
 
-const parallelRequests = 8;
-/** S3 refuses requests from a clock that is 15 minutes off. */
-const clockSkewMs = 3_600_000;
-
-/** Lists the backups in the destination, and those that only their locks have kept. */
+/** Lists the backups in the destination, and those that only their locks have kept. With a digest, lists those of that list. */
 export async function listBackupsIncludingLocked(
   backupStore: BackupStore,
   signal: AbortSignal,
   warn: Warn,
+  listDigest?: string,
 ): Promise<BackupListing> {
+  if (listDigest !== undefined) {
+    const { versions, list } = await findListByDigest(backupStore, listDigest, signal);
+    const backups = await describeBackups([list], createLockEndReader(versions, signal, warn));
+    return { backups: sortNewestFirst(backups), suspicion: undefined };
+  }
   const { versions } = backupStore;
-  const lists = await findLockedLists(backupStore, signal, warn);
-  if (versions === undefined || lists.length === 0)
+  const stored = await findLockedLists(backupStore, signal, warn);
+  if (versions === undefined || stored.length === 0)
     return { backups: (await listBackups(backupStore, signal, warn)).map(withoutLock), suspicion: undefined };
-  const skip =
-    (what: string) =>
-    (error: unknown): readonly BackupHeader[] => {
-      signal.throwIfAborted();
-      warn(`warning: cannot read ${what}: ${describeError(error)}`);
-      return [];
-    };
-  const read = async (list: StoredVersionList) =>
-    [list, await readListedBackups(versions, list, signal).catch(skip(list.path))] as const;
-  const contents = new Map(await mapConcurrently(lists, parallelRequests, read));
-  const locked = new Map<string, ListedBackup>();
-  for (const list of lists)
-    for (const label of contents.get(list) ?? [])
-      locked.set(label.id, {
-        ...(locked.get(label.id) ?? describeLocked(label, list)),
-        lockedUntil: formatTimestamp(list.untilMs),
-      });
-  const current = await listBackups(backupStore, signal).catch(skip('the backups that are not locked'));
-  const backups = [
-    ...locked.values(),
-    ...current.filter(({ id }) => !locked.has(id)).map(withoutLock),
-  ].toSorted((a, b) => compareText(b.startedAt, a.startedAt));
-  return { backups, suspicion: findTampering(lists) ?? findUnlockedNewest(backups) };
+  const unreadable = new Set<string>();
+  const lists = await readClaims(versions, stored, signal, (problem) => unreadable.add(problem));
+  const locked = await describeBackups(lists, createLockEndReader(versions, signal, warn));
+  // Read before the summaries, because Muster's own removal of a backup begins with its summary.
+  const missing = await findMissingPaths(backupStore, lists, signal);
+  const current = await listBackups(backupStore, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    warn(`warning: cannot read the backups that are not locked: ${describeError(error)}`);
+    return [];
+  });
+  const lockedIds = new Set(locked.map(({ id }) => id));
+  const backups = sortNewestFirst([
+    ...locked,
+    ...current.filter(({ id }) => !lockedIds.has(id)).map(withoutLock),
+  ]);
+  const conflicts = locked
+    .filter(({ isConflicting }) => isConflicting)
+    .map(({ id }) => describeConflict(id, groupAgreeingLists(lists, id)));
+  const damaged = current.find(({ id, state }) => state !== 'Unfinished' && missing.has(id));
+  const signs = [
+    findTampering(stored),
+    damaged &&
+      sanitizeLine(`someone has deleted ${missing.get(damaged.id) ?? ''} of the locked backup ${damaged.id}`),
+    ...unreadable,
+    ...conflicts,
+  ].filter((sign) => sign !== undefined);
+  return { backups, suspicion: signs.length > 0 ? signs.join('\n') : findUnlockedNewest(backups) };
 }
 
-/** Returns undefined if the backup is not locked. Reads nothing that was written after its list. */
+/** Returns undefined if the backup is not locked. Throws if its lists conflict, or if the list with the digest lacks it. */
 export async function findLockedBackup(
   backupStore: BackupStore,
   id: string,
   signal: AbortSignal,
   warn?: Warn,
+  listDigest?: string,
 ): Promise<LockedBackup | undefined> {
-  const { versions } = backupStore;
-  return versions && openFirstWith(versions, await findLockedLists(backupStore, signal, warn), id, signal);
-}
-
-async function openFirstWith(
-  versions: VersionedStore,
-  lists: readonly StoredVersionList[],
-  id: string,
-  signal: AbortSignal,
-): Promise<LockedBackup | undefined> {
-  for (const list of lists) {
-    if (list.writtenMs < findStartMs(id) - clockSkewMs) continue;
-    const label = (await readListedBackups(versions, list, signal)).find((one) => one.id === id);
-    if (label === undefined) continue;
-    const files = await readListedFiles(versions, list, signal);
-    return { label: describeLocked(label, list), backupStore: openStoreAtVersions(versions, files) };
+  if (listDigest !== undefined) {
+    const { versions, list } = await findListByDigest(backupStore, listDigest, signal);
+    if (!list.backups.has(id))
+      throw new Error(`the list ${listDigest} does not have backup ${id}; omit --id for its newest backup`);
+    return openThroughLists(versions, [list], id, signal, warn);
   }
-  return undefined;
+  const { versions } = backupStore;
+  if (versions === undefined) return undefined;
+  const lists = await readListsWith(versions, await findLockedLists(backupStore, signal, warn), id, signal);
+  return openThroughLists(versions, lists, id, signal, warn);
 }
 
 /** For a deleted backup whose locks have ended. Its versions exist until a lifecycle rule or an intruder removes them. */
@@ -111,15 +119,72 @@ export async function findExpiredBackup(
   id: string,
   signal: AbortSignal,
 ): Promise<LockedBackup | undefined> {
-  const lists = (await (versions && findVersionLists(versions, signal).catch(() => undefined))) ?? [];
-  return versions && openFirstWith(versions, lists.toReversed(), id, signal);
+  if (versions === undefined) return undefined;
+  const stored = await findVersionLists(versions, signal).catch(() => []);
+  return openThroughLists(
+    versions,
+    await readListsWith(versions, stored.toReversed(), id, signal),
+    id,
+    signal,
+  );
 }
 
 export function throwIfTamperingSuspected({ suspicion }: BackupListing): void {
   if (suspicion !== undefined)
     throw new Error(
-      `${suspicion}; choose a backup with --id, by the column LOCKED AT of "muster backup list PLACE"`,
+      `${suspicion}\nchoose a backup with --list-digest, or with --id if you know a genuine ID; "muster backup list PLACE" lists them`,
     );
+}
+
+/** Reads through the first of the lists. Without `warn`, nobody is told the end of the lock, so it is not read. */
+async function openThroughLists(
+  versions: VersionedStore,
+  lists: readonly ReadList[],
+  id: string,
+  signal: AbortSignal,
+  warn?: Warn,
+): Promise<LockedBackup | undefined> {
+  const groups = groupAgreeingLists(lists, id);
+  if (groups.length > 1) throw new Error(describeConflict(id, groups));
+  const first = groups[0]?.[0];
+  const label = await describeBackup(id, groups, warn && createLockEndReader(versions, signal, warn));
+  if (first === undefined || label === undefined) return undefined;
+  const { digest, files } = await readVersionList(versions, first.stored, signal);
+  if (digest !== first.digest) throw new Error(`${first.stored.path} has changed while it was read`);
+  return { label, backupStore: openStoreAtVersions(versions, files) };
+}
+
+async function readListsWith(
+  versions: VersionedStore,
+  lists: readonly StoredVersionList[],
+  id: string,
+  signal: AbortSignal,
+): Promise<readonly ReadList[]> {
+  const found = await mapConcurrently(lists, parallelRequests, async (list) =>
+    (await readListedBackups(versions, list, signal)).some((one) => one.id === id) ? [list] : [],
+  );
+  const withBackup = new Set(found.flat());
+  return readClaims(
+    versions,
+    lists.filter((list) => withBackup.has(list)),
+    signal,
+  );
+}
+
+/** Also finds a list that has expired, or was deleted or overwritten. */
+async function findListByDigest(
+  { versions }: BackupStore,
+  digest: string,
+  signal: AbortSignal,
+): Promise<{ readonly versions: VersionedStore; readonly list: ReadList }> {
+  if (versions === undefined) throw new Error('--list-digest is only for locked backups in an S3 bucket');
+  const unreadable: string[] = [];
+  for (const stored of (await findVersionLists(versions, signal)).toReversed()) {
+    const [list] = await readClaims(versions, [stored], signal, (problem) => unreadable.push(problem));
+    if (list?.digest === digest) return { versions, list };
+  }
+  const advice = unreadable[0] ?? 'a list is removed after its locks end, so try that of a later run';
+  throw new Error(`no version list in this place has the digest ${digest}; ${advice}`);
 }
 
 async function findLockedLists(
@@ -142,12 +207,65 @@ async function findLockedLists(
   }
 }
 
-function describeLocked(label: BackupHeader, { untilMs, writtenMs }: StoredVersionList): ListedBackup {
-  return { ...label, lockedAt: formatTimestamp(writtenMs), lockedUntil: formatTimestamp(untilMs) };
+async function describeBackups(
+  lists: readonly ReadList[],
+  readEnd: ReadLockEnd,
+): Promise<readonly ListedBackup[]> {
+  const described: (ListedBackup | undefined)[] = [];
+  for (const id of new Set(lists.flatMap(({ backups }) => [...backups.keys()])))
+    described.push(await describeBackup(id, groupAgreeingLists(lists, id), readEnd));
+  return described.filter((one) => one !== undefined);
 }
 
-/** A false summary file could have these fields. */
-function withoutLock({ lockedAt: _at, lockedUntil: _until, ...label }: ListedBackup): ListedBackup {
+async function describeBackup(
+  id: string,
+  groups: readonly (readonly ReadList[])[],
+  readEnd: ReadLockEnd | undefined,
+): Promise<ListedBackup | undefined> {
+  const lists = groups.flat();
+  const [first] = lists;
+  const header = first?.backups.get(id);
+  if (first === undefined || header === undefined) return undefined;
+  const label = { ...withoutLock(header), listDigests: lists.map(({ digest }) => digest) };
+  if (groups.length > 1) return { ...label, isConflicting: true };
+  const endMs = await readEnd?.(id, lists);
+  return {
+    ...label,
+    lockedAt: formatTimestamp(first.stored.writtenMs),
+    ...(endMs !== undefined && { lockedUntil: formatTimestamp(endMs) }),
+  };
+}
+
+/** Returns a file of each locked backup that has no current version. */
+async function findMissingPaths(
+  backupStore: BackupStore,
+  lists: readonly ReadList[],
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
+  const find = createMissingPathFinder(backupStore, signal);
+  const missing = new Map<string, string>();
+  for (const [id, needs] of new Map(lists.flatMap((list) => [...list.needs]))) {
+    // A false list can name a path that the server refuses.
+    const path = await find(needs).catch(() => undefined);
+    signal.throwIfAborted();
+    if (path !== undefined) missing.set(id, path);
+  }
+  return missing;
+}
+
+function sortNewestFirst(backups: readonly ListedBackup[]): readonly ListedBackup[] {
+  return backups.toSorted((a, b) => compareText(b.startedAt, a.startedAt));
+}
+
+/** A false summary could have these fields. */
+function withoutLock(listed: ListedBackup): ListedBackup {
+  const {
+    lockedAt: _at,
+    lockedUntil: _until,
+    listDigests: _digests,
+    isConflicting: _conflict,
+    ...label
+  } = listed;
   return label;
 }
 

@@ -15,10 +15,15 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { listOpeningPaths } from '../backup-directory.ts';
 import { isBucket } from '../backup-store.ts';
 import { listBackups } from '../catalog.ts';
-import { readListedBackups } from '../lock/version-list.ts';
-import { openBackupDestination, openBackupAtDestination } from '../open-backup-destination.ts';
+import { createMissingPathFinder } from '../missing-paths.ts';
+import {
+  openBackupDestination,
+  openBackupAtDestination,
+  readLockedList,
+} from '../open-backup-destination.ts';
 import type { OpenedBackup } from '../open-backup.ts';
 import type { BackupDeps } from '../reconcile-backups.ts';
 import { describeDestination, type Listing } from './describe-destination.ts';
@@ -35,7 +40,8 @@ export interface PointDeps extends BackupDeps {
  */
 interface Published {
   readonly version: string;
-  readonly ids: Set<string>;
+  /** The paths that each needs, by its ID. */
+  readonly needs: Map<string, readonly string[]>;
 }
 
 const deadlineMs = 30 * 60_000;
@@ -94,9 +100,9 @@ async function reconcile(
   const granted = await retain(deps, items, (one) => isRestorePointGranted(schedule, one), signal);
   if (schedule === undefined) return undefined;
   const version = describeVersion(schedule);
-  const { ids } = known?.version === version ? known : { ids: new Set<string>() };
-  published.set(name, { version, ids });
-  const result = await publishAll(deps, schedule, granted, ids, signal).catch(describeError);
+  const needs = known?.version === version ? known.needs : new Map<string, readonly string[]>();
+  published.set(name, { version, needs });
+  const result = await publishAll(deps, schedule, granted, needs, signal).catch(describeError);
   signal.throwIfAborted();
   await reportDestination(deps, schedule, result, signal);
   const failure = typeof result === 'string' ? result : result.failures[0];
@@ -137,28 +143,41 @@ async function publishAll(
   deps: PointDeps,
   schedule: BackupSchedule,
   existing: readonly RestorePoint[],
-  done: Set<string>,
+  done: Published['needs'],
   signal: AbortSignal,
 ): Promise<Listing & { readonly failures: readonly string[] }> {
   const place = await openBackupDestination(deps, schedule, signal);
-  const { versions } = place.backupStore;
-  const list = schedule.spec.lockDays === undefined ? undefined : schedule.status?.versionList;
-  const locked =
-    versions && list && (await readListedBackups(versions, { ...list, versionId: list.versionID }, signal));
-  const ids = new Set(
-    [...(await listBackups(place.backupStore, signal)), ...(locked ?? [])]
+  const locked = (await readLockedList(place, signal))?.backups ?? [];
+  const labels = new Map(
+    [...(await listBackups(place.backupStore, signal)), ...locked]
       .filter((one) => one.clusterId === deps.clusterId && one.schedule === schedule.metadata.name)
       .filter(({ state }) => state !== 'Unfinished')
-      .map(({ id }) => id),
+      .map((one) => [one.id, one]),
   );
-  for (const id of done) if (!ids.has(id)) done.delete(id);
-  const kept = await retain(deps, existing, ({ metadata }) => ids.has(metadata.name), signal);
+  for (const id of done.keys()) if (!labels.has(id)) done.delete(id);
+  const kept = await retain(deps, existing, ({ metadata }) => labels.has(metadata.name), signal);
+  const findMissingPath = createMissingPathFinder(place.backupStore, signal);
   const failures: string[] = [];
-  for (const id of [...ids].filter((one) => !done.has(one))) {
+  const ids = new Set(labels.keys());
+  for (const [id, label] of labels) {
+    const own = kept.filter(({ metadata }) => metadata.name === id);
+    const requirePaths = async (paths: readonly string[]): Promise<void> => {
+      // The last run has checked the locked versions, which a deletion does not touch.
+      const missing = locked.some((one) => one.id === id) ? undefined : await findMissingPath(paths);
+      if (missing === undefined) return;
+      done.delete(id);
+      ids.delete(id);
+      await retain(deps, own, () => false, signal);
+      throw new Error(`backup ${id} cannot be restored, because ${missing} is missing`);
+    };
     try {
-      const own = kept.filter(({ metadata }) => metadata.name === id);
-      await publish(deps, schedule, await openBackupAtDestination(place, id, signal), own, signal);
-      done.add(id);
+      await requirePaths(done.get(id) ?? listOpeningPaths(label));
+      if (done.has(id)) continue;
+      const backup = await openBackupAtDestination(place, id, signal);
+      const paths = backup.directory.listPaths(backup.index);
+      await requirePaths(paths);
+      await publish(deps, schedule, backup, own, signal);
+      done.set(id, paths);
     } catch (error) {
       signal.throwIfAborted();
       failures.push(describeError(error));

@@ -7,19 +7,23 @@ import type { BackupHeader } from '../../backup/backup-index.ts';
 import { splitBackupDirectory } from '../../backup/catalog.ts';
 import { type ListedBackup, listBackupsIncludingLocked } from '../../backup/lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
+import type { BackupChoice } from '../../backup/open-backup.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { listRestorePoints } from './restore-points.ts';
 
-const listingMs = 10 * 60_000;
+// Every locked list is read whole.
+const listingMs = 60 * 60_000;
 
 /** A destination is read directly by this client, so listing works even when the cluster is gone. */
 export async function listSchedulesOrBackups(
   place: string | undefined,
-  { kubeconfig, output }: OutputFlags,
+  { kubeconfig, output, listDigest }: OutputFlags & Pick<BackupChoice, 'listDigest'>,
 ): Promise<void> {
   if (place === undefined) {
+    if (listDigest !== undefined) throw new UsageError('--list-digest needs a place');
     await withCluster(kubeconfig, async (connection) => {
       try {
         const { items } = await connection.clusterApi.list(backupSchedules, {}, connection.signal);
@@ -37,6 +41,7 @@ export async function listSchedulesOrBackups(
     await openBackupStore(one?.place ?? place, () => readBucketAccess(process.env)),
     AbortSignal.timeout(listingMs),
     console.error,
+    listDigest,
   );
   if (suspicion !== undefined) console.error(`warning: ${suspicion}`);
   const rows = backups
@@ -47,7 +52,7 @@ export async function listSchedulesOrBackups(
       metadata: { name: label.id },
       ...label,
     }));
-  const hasLocks = backups.some(({ lockedAt }) => lockedAt !== undefined);
+  const hasLocks = backups.some(({ listDigests }) => listDigests !== undefined);
   const columns = [...backupColumns, ...(hasLocks ? lockColumns : [])];
   process.stdout.write(formatObjects<(typeof rows)[number]>(rows, columns, output));
 }
@@ -89,5 +94,13 @@ const backupColumns: readonly Column<BackupHeader>[] = [
 
 const lockColumns: readonly Column<ListedBackup>[] = [
   { title: 'LOCKED AT', cell: ({ lockedAt }) => lockedAt },
-  { title: 'LOCKED UNTIL', cell: ({ lockedUntil }) => lockedUntil },
+  {
+    title: 'LOCKED UNTIL',
+    cell: ({ isConflicting, lockedUntil }) => (isConflicting ? 'conflicting' : lockedUntil),
+  },
+  {
+    title: 'LIST DIGEST',
+    cell: ({ isConflicting, listDigests }) => (isConflicting ? 'conflicting' : listDigests?.at(-1)),
+    isWide: true,
+  },
 ];

@@ -115,6 +115,7 @@ async function openNewestWith(
     await openBackupStore(place, () => readBucketAccess(environment)),
     signal,
     console.error,
+    flags.listDigest,
   );
   throwIfTamperingSuspected(listing);
   const labels = listing.backups.filter(({ state }) => state !== 'Unfinished');

@@ -31,6 +31,7 @@ interface ItemFlags {
 const placeFlags = [
   'isolated',
   'keyFile',
+  'listDigest',
   'newPool',
   'replace',
   'storage',

@@ -1,6 +1,11 @@
 import { hasFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
-import { isOverdue, explainInactiveSchedule, findObjectLockProblem } from '../../api/cluster/backup.ts';
+import {
+  describeTampering,
+  isOverdue,
+  explainInactiveSchedule,
+  findObjectLockProblem,
+} from '../../api/cluster/backup.ts';
 import { findUpgradeHold } from '../../api/cluster/upgrade-hold.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -28,6 +33,13 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
     status: { lastComplete, lastRun } = {},
   } = schedule;
   const subject = `backup ${name}`;
+  const tampering = describeTampering(schedule);
+  if (tampering !== undefined)
+    return bad(
+      subject,
+      tampering,
+      `revoke the bucket's credentials, then check from outside the cluster: muster backup list ${spec.to}`,
+    );
   const newest =
     lastComplete === undefined
       ? 'there is no complete backup'

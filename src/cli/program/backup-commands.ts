@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { maxLockDays } from '../../api/cluster/backup.ts';
+import { listDigestOption } from '../../backup/lock/list-digest-option.ts';
 import { addBackupFileCommands } from './backup-file-commands.ts';
 import {
   addListCommand,
@@ -27,6 +28,7 @@ export function addBackupCommands(program: Command): void {
     .description('back up the whole cluster: its store, disks, volumes and images');
   addScheduleCommands(backup);
   addListCommand(backup, 'list the schedules, or the backups in a place', 'list [place]')
+    .addOption(listDigestOption())
     .addHelpText('after', places)
     .action(lazyAction(async () => (await import('../backup/list.ts')).listSchedulesOrBackups));
   addChoice(backup.command('verify <place>'))
@@ -156,6 +158,7 @@ function addChoice(command: Command): Command {
   return command
     .option('--id <backup>', 'the backup to use; default: the newest, unless it is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
+    .addOption(listDigestOption())
     .addHelpText('after', places);
 }
 

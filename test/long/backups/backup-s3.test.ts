@@ -14,6 +14,7 @@ import { runMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { restoreOnNewHosts, tryMuster } from '../../support/clusters/restore-cluster.ts';
 import { describeLocks } from '../../support/contracts/lock-contract.ts';
+import { describeTamperedLocks } from '../../support/contracts/tampering-contract.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyImage, buildInstance, waitUntilReady } from '../../support/workloads/instances.ts';
 
@@ -72,6 +73,7 @@ describe("long: backups to Ceph's S3 gateway, and the loss of the shared pool th
   });
 
   describeLocks(() => ({ plain: place, access }));
+  describeTamperedLocks(() => ({ plain: place, access }));
 
   it('uploads a large disk in parts, and retains the configured number of backups', async () => {
     await muster('backup', 'run', 'offsite');

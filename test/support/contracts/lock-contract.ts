@@ -10,23 +10,25 @@ import {
   requireVersionedStore,
   type LockRequest,
 } from '../../../src/backup/lock/lock-backups.ts';
-import { listBackupsIncludingLocked, findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
+import { findExpiredBackup } from '../../../src/backup/lock/locked-backups.ts';
+import type { OwnVersionList } from '../../../src/backup/lock/version-list.ts';
 import { openBackupAtDestination } from '../../../src/backup/open-backup-destination.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { answerWith } from '../controllers/answer-with.ts';
-import { createLockingBucket, deleteAllVersions, destroyBackups } from '../servers/locking-bucket.ts';
+import { createLockingBucket, deleteAllVersions } from '../servers/locking-bucket.ts';
 
 const { signal } = new AbortController();
 const dayMs = 86_400_000;
 const report = () => Promise.resolve();
 
-/** Writes a backup whose store is `content`, and removes the schedule's others. */
+/** Writes a backup whose store is `content`, and removes the schedule's others beyond `keep`. */
 export async function writeBackup(
   backupStore: BackupStore,
   content: string,
   own: Partial<BackupHeader> = {},
+  keep = 1,
 ) {
   const label: BackupHeader = {
     id: nameBackup('offsite', Date.now()),
@@ -48,7 +50,7 @@ export async function writeBackup(
   const run = {
     place: { backupStore, key: undefined },
     label,
-    spec: { keep: 1 },
+    spec: { keep },
     report,
     warn: () => undefined,
   };
@@ -82,8 +84,13 @@ export async function lockBackup(
   return { ...(await lockBackups(order, signal)), paths };
 }
 
-async function readBackup(backupStore: BackupStore, { id }: BackupHeader): Promise<string> {
-  const { directory, index } = await openBackupAtDestination({ backupStore, key: undefined }, id, signal);
+export async function readBackup(
+  backupStore: BackupStore,
+  { id }: BackupHeader,
+  versionList?: OwnVersionList,
+): Promise<string> {
+  const destination = { backupStore, key: undefined, versionList };
+  const { directory, index } = await openBackupAtDestination(destination, id, signal);
   return text(directory.read(index.store, signal));
 }
 
@@ -114,7 +121,8 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
     assert(Math.abs(Date.parse(extended.lockedUntil) - Date.now() - 2 * dayMs) < 300_000);
 
     const third = await writeBackup(backupStore, 'same');
-    const { paths } = await lockBackup(backupStore, third, { previous: extended.versionList });
+    const { paths, warning } = await lockBackup(backupStore, third, { previous: extended.versionList });
+    assert.deepEqual([extended.warning, warning], [undefined, undefined]);
     assert.deepEqual(
       paths.filter((path) => extended.paths.includes(path)),
       [],
@@ -149,23 +157,5 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
     const label = await writeBackup(backupStore, 'kept', { format: backupHeaderFormats.Full });
     const { lockedUntil } = await lockBackup(backupStore, label, { lockDays: 8 });
     assert.equal((await lockBackup(backupStore, label)).lockedUntil, lockedUntil);
-  });
-
-  it('reads the original backup after a forged backup was locked under the same ID', async () => {
-    const { place, access, backupStore } = await open('replaced');
-    const label = await writeBackup(backupStore, 'genuine', { format: backupHeaderFormats.Full });
-    await lockBackup(backupStore, label);
-    await destroyBackups(place, access);
-    await delay(1_000);
-    await lockBackup(backupStore, await writeBackup(backupStore, 'false', label), { lockDays: 2 });
-    assert.equal(await readBackup(backupStore, label), 'genuine');
-    const { backups, suspicion } = await listBackupsIncludingLocked(backupStore, signal, (line) =>
-      assert.fail(line),
-    );
-    assert.deepEqual(
-      backups.map(({ sizeBytes }) => sizeBytes),
-      ['genuine'.length],
-    );
-    assert.match(suspicion ?? '', /deleted or overwritten/);
   });
 }

@@ -14,6 +14,8 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
 const harmless: Readonly<Record<string, string>> = {
+  'BackupSchedule.status.tampering': 'only a report, which nothing acts on',
+  'BackupSchedule.status.versionList.digest': 'without it, the list is found by its version ID alone',
   'GitRepository.status.overruled': 'only a report, which nothing acts on',
   'Member.status.manifestSources': 'without it, no command is refused',
   'Instance.status.standby.copy.seenAt': 'only a report, which counts from level 7 on',

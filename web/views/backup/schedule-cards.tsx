@@ -35,7 +35,7 @@ export function LastDrill({ schedule: { status: { drill: { running, lastRun } = 
 }
 
 export function ScheduleCards({ schedule }: Props) {
-  const { spec, status: { lastRun, lockedUntil, nextRunAt, drill } = {} } = schedule;
+  const { spec, status: { lastRun, lockedUntil, nextRunAt, drill, tampering, versionList } = {} } = schedule;
   const scope = [
     spec.namespaces && `namespaces ${spec.namespaces.join(', ')}`,
     spec.selector && 'objects that match its selector',
@@ -49,6 +49,8 @@ export function ScheduleCards({ schedule }: Props) {
             ['Last run', lastRun && `${lastRun.state}: ${lastRun.message}`],
             ['Missing in it', lastRun?.missing?.join('; ')],
             ['Locked until', lockedUntil],
+            ['List digest', versionList?.digest],
+            ['Tampering', tampering?.message],
             ['Next run', nextRunAt === undefined ? 'Only on request' : <Ago at={nextRunAt} />],
             ['Last drill', <LastDrill schedule={schedule} />],
             ['Its result', drill?.lastRun?.message],

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { listDigestOption } from '../../../backup/lock/list-digest-option.ts';
 import type { StatusFlags } from '../status.ts';
 import type { ConfirmedFlags } from './confirm.ts';
 import type { RestoreFlags } from './restore.ts';
@@ -43,6 +44,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .option('--listen <host:port>', 'listen address, if it differs from the address')
     .option('--id <backup>', 'the backup to use; default: the newest, unless it is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
+    .addOption(listDigestOption())
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');
       await restoreBackup(file, flags);

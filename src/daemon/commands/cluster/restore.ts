@@ -60,7 +60,8 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   });
   if (label === undefined) return;
   const key = flags.keyFile === undefined ? '' : ` --key-file ${flags.keyFile}`;
-  printProgress(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}"`);
+  const list = flags.listDigest === undefined ? '' : ` --list-digest ${flags.listDigest}`;
+  printProgress(`then restore the disks with "muster backup restore ${place} --id ${label.id}${key}${list}"`);
 }
 
 function checkAddress(address: string): void {
@@ -89,6 +90,8 @@ async function readArchive(
   place: string,
   flags: RestoreFlags,
 ): Promise<{ archive: Buffer; label?: BackupHeader }> {
+  if (flags.listDigest !== undefined && !isBucket(place))
+    throw new Error('--list-digest is only for locked backups in an S3 bucket');
   if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
   const { signal } = new AbortController(); // never aborted: a stalled read times out by itself
   const { directory, label, index } = await openBackup(
