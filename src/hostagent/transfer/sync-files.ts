@@ -69,7 +69,7 @@ mv ${indexFile}.new ${indexFile}
 
 // The receiver does not keep a line that begins with "just now", so the next pass reads that file again.
 const indexScript = `${fileTimesScript}
-flush_times "$1"
+settled=$(flush_times "$1")
 exec find "$1" -type f \\( -newerct "$settled" -printf 'just now ./%P\\0' -o -printf '%i %C@ ./%P\\0' \\)
 `;
 

@@ -39,7 +39,7 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 // entries whose ctime cannot be trusted. Errors are left to the second pass, which repeats whatever is missing.
 const precopyScript = `${fileTimesScript}
 cd -- "$1" || exit
-flush_times .
+settled=$(flush_times .)
 find ./rootfs ! -newerct "$settled" -printf '%i,%C@ %y,%n %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
 touch -- "$2/index" "$2/index.copied" || exit
 problems=$(LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>&1) || [ $? = 1 ] || exit

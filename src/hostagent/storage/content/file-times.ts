@@ -9,17 +9,18 @@ export const settleSeconds = 5;
 /**
  * Defines two shell functions. Each takes a directory.
  *
- * - `flush_times` precedes a list that a later pass compares with. It sets `settled`: an entry that is not `-newerct "$settled"`
+ * - `flush_times` precedes a list that a later pass compares with. It prints a time for find: an entry that is not `-newerct` it
  *   gets another ctime if it changes. No entry counts if the flush fails, or on a file system that never cleans a page.
  * - `publish_times` precedes a list that is only compared. It spares frozen writers the flush where a write sets the ctime itself.
  */
 export const fileTimesScript = `
 flush_times() {
-  settled=@$(($(date +%s) - ${settleSeconds}))
+  before=$(($(date +%s) - ${settleSeconds}))
   case $(stat -f -c %T -- "$1") in
-    tmpfs | ramfs | hugetlbfs) settled=@0 ;;
-    *) sync -f -- "$1" || settled=@0 ;;
+    tmpfs | ramfs | hugetlbfs) before=0 ;;
+    *) sync -f -- "$1" || before=0 ;;
   esac
+  echo "@$before"
 }
 publish_times() {
   case $(stat -f -c %T -- "$1") in
