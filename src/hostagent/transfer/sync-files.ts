@@ -69,13 +69,14 @@ mv ${indexFile}.new ${indexFile}
 
 // The receiver does not keep a line that begins with "just now", so the next pass reads that file again.
 const indexScript = `${fileTimesScript}
-settled=$(flush_times "$1")
+settled=$(flush_times "$1" "$2")
 exec find "$1" -type f \\( -newerct "$settled" -printf 'just now ./%P\\0' -o -printf '%i %C@ ./%P\\0' \\)
 `;
 
 export function buildFileIndexCommand(tree: OwnedTree, isChanging: boolean): StreamedCommand {
+  const pass = isChanging ? 'first' : 'last';
   return {
-    ...asContainerRoot(tree, ['sh', '-c', indexScript, 'index', `${tree.directory}/rootfs`]),
+    ...asContainerRoot(tree, ['sh', '-c', indexScript, 'index', `${tree.directory}/rootfs`, pass]),
     doing: `listing ${tree.directory}`,
     tolerated: isChanging ? [1] : [],
   };

@@ -39,7 +39,7 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
 // entries whose ctime cannot be trusted. Errors are left to the second pass, which repeats whatever is missing.
 const precopyScript = `${fileTimesScript}
 cd -- "$1" || exit
-settled=$(flush_times .)
+settled=$(flush_times . first)
 find ./rootfs ! -newerct "$settled" -printf '%i,%C@ %y,%n %p\\0' 2>/dev/null | sort -z -T "$2" -S 64M >"$2/index"
 touch -- "$2/index" "$2/index.copied" || exit
 problems=$(LD_PRELOAD=$3 cp -a --reflink=auto -T -- "$1" "$2" 2>&1) || [ $? = 1 ] || exit
@@ -56,7 +56,7 @@ const changesScript = `#!/bin/bash
 set -e -o pipefail
 ${fileTimesScript}
 cd -- "$1"
-publish_times .
+[ "$(flush_times . last)" != @0 ] || : >"$2/index"
 find . -ignore_readdir_race -printf '%i,%C@ %y,%n %p\\0' \\
   \\( -type d -fprintf "$2/index.now" '%T@ d,%n %p\\0' -o -fprintf "$2/index.now" '%T@,%s %y,%n %p\\0' \\) |
   sort -z -T "$2" -S 64M | comm -z -13 "$2/index" - >"$2/index.changed"

@@ -7,24 +7,19 @@
 export const settleSeconds = 5;
 
 /**
- * Defines two shell functions. Each takes a directory.
+ * Defines the shell function `flush_times DIRECTORY first|last`, which precedes each list of a pass. It prints a time for find:
+ * only an entry that is not `-newerct` it can be trusted. That is `@0` if the flush fails, or the file system never cleans a page.
  *
- * - `flush_times` precedes a list that a later pass compares with. It prints a time for find: an entry that is not `-newerct` it
- *   gets another ctime if it changes. No entry counts if the flush fails, or on a file system that never cleans a page.
- * - `publish_times` precedes a list that is only compared. It spares frozen writers the flush where a write sets the ctime itself.
+ * The last pass only compares its list with an earlier one. So where a write sets the ctime itself, it adds no flush to the
+ * time for which the instance is stopped or frozen.
  */
 export const fileTimesScript = `
 flush_times() {
   before=$(($(date +%s) - ${settleSeconds}))
-  case $(stat -f -c %T -- "$1") in
-    tmpfs | ramfs | hugetlbfs) before=0 ;;
+  case $(stat -f -c %T -- "$1"),$2 in
+    tmpfs,* | ramfs,* | hugetlbfs,*) before=0 ;;
+    btrfs,last | ext2/ext3,last | xfs,last | zfs,last) ;;
     *) sync -f -- "$1" || before=0 ;;
   esac
   echo "@$before"
-}
-publish_times() {
-  case $(stat -f -c %T -- "$1") in
-    btrfs | ext2/ext3 | xfs | zfs) ;;
-    *) sync -f -- "$1" ;;
-  esac
 }`;
