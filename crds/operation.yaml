@@ -75,10 +75,23 @@ spec:
                     Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false.
                     Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a
                     stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a
-                    RestorePoint. RestoreTrash: bring it back from a TrashItem. Volumes support Restore, Copy, RestoreBackup and
-                    RestoreTrash.
+                    RestorePoint. RestoreTrash: bring it back from a TrashItem. Rename: give the instance the name in to.name.
+                    Move: move its root disk into another pool on the same member. Those two require feature level 7. Volumes
+                    support Restore, Copy, RestoreBackup and RestoreTrash.
                   type: string
-                  enum: [Restart, ForceStop, Restore, Rebuild, Copy, Publish, RestoreBackup, RestoreTrash]
+                  enum:
+                    [
+                      Restart,
+                      ForceStop,
+                      Restore,
+                      Rebuild,
+                      Copy,
+                      Publish,
+                      RestoreBackup,
+                      RestoreTrash,
+                      Rename,
+                      Move,
+                    ]
                 of:
                   description: The instance or volume. It must exist, or be in the RestorePoint or TrashItem.
                   type: object
@@ -133,6 +146,13 @@ spec:
                   x-muster-ref: { kind: Image }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
+                pool:
+                  description: >-
+                    Required for Move: the StoragePool that gets the root disk and its snapshots. Neither pool may be shared.
+                  type: string
+                  x-muster-ref: { kind: StoragePool }
+                  maxLength: 253
+                  pattern: ^[a-z0-9][a-z0-9.-]*$
                 restorePoint:
                   description: 'Required for RestoreBackup: the name of a RestorePoint in the same namespace.'
                   type: string
@@ -173,7 +193,7 @@ spec:
                   type: boolean
                 to:
                   description: >-
-                    Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation
+                    Required for Copy, Publish and Rename: the object to create in the same namespace. It is deleted if the operation
                     fails or is cancelled. For RestoreBackup and RestoreTrash: another name to restore to.
                   type: object
                   required: [name]
@@ -196,6 +216,11 @@ spec:
                       description: >-
                         For Publish: if the Image exists, give it the new content. It keeps its old content on failure. Default
                         false.
+                      type: boolean
+                    keep:
+                      description: >-
+                        For Rename: keep the new Instance if the rename cannot begin. The operation then waits for a fix. If
+                        the original is deleted, it fails, and that Instance stays Stalled. Default false.
                       type: boolean
                     compression:
                       description: 'For Publish: spec.source.compression of the Image.'
@@ -273,10 +298,26 @@ spec:
                   description: Internal. The uid of the instance or volume. A later object with the same name is left alone.
                   type: string
                   x-muster-ref: none
+                formerRoot:
+                  description: Internal. The root device before a Move, which a failure restores.
+                  type: object
+                  required: [device]
+                  properties:
+                    device:
+                      description: Its name.
+                      type: string
+                      x-muster-ref: none
+                    pool:
+                      description: The pool that it named.
+                      type: string
+                      x-muster-ref: { kind: StoragePool }
+                    inherited:
+                      description: True if the instance had no such device of its own.
+                      type: boolean
                 applied:
                   description: >-
                     True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image
-                    exists, or the restore of a backup was requested. The operation then waits until the result is ready.
+                    exists, or a rename, a move or the restore of a backup was requested. The operation then waits until the result is ready.
                   type: boolean
                 outcome:
                   description: Internal. The final phase, recorded before the cleanup.

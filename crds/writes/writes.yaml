@@ -134,7 +134,13 @@ fields:
     writer: controller
     paths:
       Image: [spec.source.member, spec.expiresAt]
-      Instance: [spec.image, spec.running, spec.security.protectedFromDeletion]
+      Instance:
+        - spec.image
+        - spec.moveToPool
+        - spec.renamedFrom
+        - spec.running
+        - spec.security.protectedFromDeletion
+        - metadata.annotations[muster.dev/source]
 
   - cause: Operation
     by: an Operation

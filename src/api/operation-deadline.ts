@@ -7,7 +7,8 @@ const defaultTimeoutSeconds = 86_400;
 export function findDeadlineMs({ metadata, spec, status }: Operation): number {
   if (spec.request !== undefined) return Infinity;
   const isCopying =
-    status?.applied === true && (spec.to !== undefined || usesBackupRestore(spec) || restoresVolumes(spec));
+    status?.applied === true &&
+    ((spec.to ?? spec.pool) !== undefined || usesBackupRestore(spec) || restoresVolumes(spec));
   const { timeoutSeconds = isCopying ? longestDiskWorkMs / 1_000 : defaultTimeoutSeconds } = spec;
   return Date.parse(metadata.creationTimestamp ?? '') + timeoutSeconds * 1_000;
 }

@@ -1,3 +1,5 @@
+import { isApiError } from './api-error.ts';
+import { declaredElsewhereCause, findCause } from './declared/refusals.ts';
 import type { Instance } from './generated/instance.ts';
 import type { Operation, OperationSpec } from './generated/operation.ts';
 import { operations } from './generated/resources.ts';
@@ -39,6 +41,25 @@ export function usesBackupRestore({ action }: Pick<OperationSpec, 'action'>): bo
   return action === 'RestoreBackup' || action === 'RestoreTrash';
 }
 
+/** Whether the operation writes `spec.renamedFrom` or `spec.moveToPool`, and removes that field again. */
+export function isRenameOrMove({ action }: Pick<OperationSpec, 'action'>): boolean {
+  return action === 'Rename' || action === 'Move';
+}
+
+/**
+ * Whether the creation failed because the user's role or the cluster's feature level lacks the action. The client then makes
+ * the action's writes itself, and each of them is checked as usual.
+ */
+export function isOperationUnavailable(error: unknown, request: OperationRequest): boolean {
+  if (isApiError(error, 'Forbidden', 'NotFound'))
+    return findCause(error, declaredElsewhereCause) === undefined;
+  if (!isRenameOrMove(request)) return false;
+  // A member of 0.5.0 rejects the action by its own CRD, or fails on it once a newer leader has replaced that.
+  if (isApiError(error, 'InternalError')) return true;
+  const causes = isApiError(error, 'Invalid') ? error.status.details?.causes : undefined;
+  return causes?.some(({ field }) => field === 'spec.action') === true;
+}
+
 /** Whether the operation restores a snapshot with its volumes. A BackupRestore does that too, because it can undo its work. */
 export function restoresVolumes({ action, withVolumes }: OperationSpec): boolean {
   return action === 'Restore' && withVolumes === true;
@@ -58,6 +79,13 @@ export function buildBackupOperation(
     metadata: { namespace, generateName: `${request.of.name.slice(0, 40)}-${action.toLowerCase()}-` },
     spec: { ...request, action, diskID },
   };
+}
+
+/** The reasons of an Operation that was unfinished in a restored or recovered database, which may be older than the disks. */
+export const abandonedReasons = { recovered: 'ClusterRecovered', restored: 'ClusterRestored' } as const;
+
+export function isAbandoned({ status }: Operation): boolean {
+  return Object.values<string>(abandonedReasons).includes(status?.outcome?.reason ?? '');
 }
 
 /** An extra attribute of the requester while the controller acts with their permissions. No login or impersonation can have it. */

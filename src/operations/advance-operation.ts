@@ -1,15 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
-import {
-  backupRestores,
-  images,
-  operations,
-  restorePoints,
-  snapshots,
-  profiles,
-  storageVolumes,
-} from '../api/generated/resources.ts';
+import { backupRestores, images, restorePoints, snapshots } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { usesBackupRestore, restoresVolumes } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
@@ -19,9 +11,9 @@ import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
 import { deleteTemporaryObject } from '../runtime/delete-temporary-object.ts';
 import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
-import { planOperation } from './plan-operation.ts';
-import { nameSnapshotFor } from './plan-snapshot.ts';
-import { fail, type OperationFacts, type Step, type Target, type Write } from './step.ts';
+import { isCleanupLate, planOperation } from './plan-operation.ts';
+import { readFacts } from './read-facts.ts';
+import { fail, type Step, type Write } from './step.ts';
 
 export interface OperationClients {
   /** The controller's own client, which reads, hands requests to members, and cleans up. */
@@ -53,63 +45,37 @@ export async function advanceOperation(
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
-    // Delete the copy or Image that the operation created with the requester's permissions, because only an annotation
-    // identifies it as the operation's result.
-    const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
-    const isOwn = step.kind === 'handOver' || ((isCleanup || step.kind === 'delete') && !deletesResult);
+    const api = isOwnWrite(step, isCleanup) ? clients.own : clients.requester;
     try {
-      await write(isOwn ? clients.own : clients.requester, step, operation.status?.requester?.name, signal);
+      await write(api, step, operation.status?.requester?.name, signal);
     } catch (error) {
       if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < maxWrites) continue;
-      if (isCleanup) throw error;
       if (!isApiError(error, 'Forbidden', 'Invalid', 'BadRequest', 'RequestEntityTooLarge')) throw error;
+      if (isCleanup && !isCleanupLate(operation, nowMs)) throw error;
+      if (isCleanup) return report(withCleanupFailure(operation, error.message), undefined, nowMs);
       return report(operation, fail(error.status.reason ?? 'Refused', error.message), nowMs);
     }
   }
 }
 
-export function hasFinished({ status }: Operation): boolean {
-  return status?.outcome !== undefined && status.phase === status.outcome.phase;
+function isOwnWrite(step: Write, isCleanup: boolean): boolean {
+  if (step.kind === 'patch' && step.by !== undefined) return step.by === 'own';
+  // Delete the copy or Image that the operation created with the requester's permissions, because only an annotation
+  // identifies it as the operation's result.
+  if (step.kind === 'delete') return step.object.kind === snapshots.kind;
+  return step.kind === 'handOver' || isCleanup;
 }
 
-/** Reads from the API, because a stale cached object would repeat a step. */
-async function readFacts(
-  api: ClusterReader,
-  operation: Operation,
-  nowMs: number,
-  signal: AbortSignal,
-): Promise<OperationFacts<Target | undefined>> {
-  const {
-    metadata,
-    spec: { action, of, to },
-    status,
-  } = operation;
-  const get = async <T extends KubernetesObject>(
-    resource: Resource<T>,
-    name: string | undefined,
-  ): Promise<T | undefined> =>
-    name === undefined ? undefined : api.get(resource, { ...metadata, name }, signal);
-  const [found, snapshot, result] = await Promise.all([
-    get<Target>(snapshotSources[of.kind], of.name),
-    get(snapshots, nameSnapshotFor(operation)),
-    get<NonNullable<OperationFacts['result']>>(
-      action === 'Publish' ? images : snapshotSources[of.kind],
-      to?.name,
-    ),
-  ]);
-  const isThere =
-    found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
-  const request = found?.status?.operation;
-  // The CLI runs an operation itself if it may not read Operations. Such an operation has no resourceVersion.
-  const isOther =
-    request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
-  const isOrphaned = isOther && (await get(operations, request.name))?.metadata.uid !== request.uid;
-  const scope = { namespace: metadata.namespace ?? '' };
-  const beside = operation.spec.withVolumes === true && {
-    volumes: (await api.list(storageVolumes, scope, signal)).items,
-    profiles: (await api.list(profiles, scope, signal)).items,
-  };
-  return { operation, target: isThere ? found : undefined, snapshot, result, isOrphaned, nowMs, ...beside };
+function withCleanupFailure(operation: Operation, cause: string): Operation {
+  const { status } = operation;
+  if (status?.outcome === undefined) return operation;
+  const text = [status.outcome.message, `its cleanup was refused: ${cause}`].filter(Boolean).join('; ');
+  const outcome = { ...status.outcome, message: sanitizeAndTruncateLine(text, longestMessage) };
+  return { ...operation, status: { ...status, outcome } };
+}
+
+export function hasFinished({ status }: Operation): boolean {
+  return status?.outcome !== undefined && status.phase === status.outcome.phase;
 }
 
 /** A change is conditional on the version that was planned with. */
@@ -135,6 +101,13 @@ async function write(
         { name: object.metadata, uid, requestedBy },
         signal,
       );
+    case 'withdraw':
+      return api.delete(
+        resourceOf(object),
+        object.metadata,
+        { uid, resourceVersion: resourceVersion ?? '', requestedBy },
+        signal,
+      );
     case 'patch': {
       const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
       return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);
@@ -155,6 +128,8 @@ function report(
   switch (step?.kind) {
     case 'applied':
       return { ...status, applied: true };
+    case 'remember':
+      return { ...status, formerRoot: step.formerRoot };
     case 'resume':
       return { ...status, outcome: undefined, finishedAt: undefined };
     case 'end': {

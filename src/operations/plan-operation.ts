@@ -1,10 +1,20 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import type { Operation } from '../api/generated/operation.ts';
+import { isAbandoned, isRenameOrMove } from '../api/operation.ts';
 import { findDeadlineMs } from '../api/operation-deadline.ts';
 import { findPendingDiskRequests } from '../api/storage/disk-requests.ts';
 import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
 import { trackCreatedObject, isCreatedBy, planCopy } from './plan-copy.ts';
 import { planRestoreOrRebuild } from './plan-restore-or-rebuild.ts';
+import { hasPoolMoveBegun, planPoolMove, planPoolMoveCleanup } from './plan-pool-move.ts';
+import {
+  hasRenameBegun,
+  planRename,
+  planRenameCleanup,
+  readRenameStage,
+  type RenameFacts,
+} from './plan-rename.ts';
 import { planForceStop, planRestart } from './plan-power.ts';
 import { listCreatedVolumes } from './plan-volume-copies.ts';
 import {
@@ -34,16 +44,28 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   const isOver = status?.applied === true && findDispatchedRequest(facts) !== undefined;
   if (target !== undefined && (isOver || facts.isOrphaned === true))
     return { kind: 'handOver', object: target, request: undefined };
-  const step = trackCreatedObject(facts) ?? planAction(facts);
+  const step =
+    spec.action === 'Rename'
+      ? planRename(ofInstance(facts))
+      : (trackCreatedObject(facts) ?? planAction(facts));
   if (step.kind === 'applied' || step.kind === 'end') return step;
   if ((spec.cancel === true || operation.metadata.deletionTimestamp !== undefined) && !hasBegun(facts)) {
-    const isTooLate = status?.applied === true && spec.to === undefined;
-    return isTooLate
+    return hasTakenEffect(facts)
       ? succeed('it took effect before it was cancelled')
       : { kind: 'end', phase: 'Cancelled', reason: 'Cancelled', message: 'it was cancelled' };
   }
   if (nowMs < findDeadlineMs(operation) + (hasBegun(facts) ? overtimeMs : 0)) return step;
   return fail('TimedOut', `timed out${step.kind === 'wait' ? `: ${step.message}` : ''}`);
+}
+
+function ofInstance(facts: AnyFacts): RenameFacts {
+  return facts as RenameFacts; // admission allows no volume for Rename and Move
+}
+
+function hasTakenEffect(facts: AnyFacts): boolean {
+  const { spec, status } = facts.operation;
+  if (spec.action === 'Rename') return readRenameStage(ofInstance(facts)) === 'Done';
+  return status?.applied === true && spec.to === undefined && spec.action !== 'Move';
 }
 
 function planAction({ target, ...rest }: AnyFacts): Step {
@@ -59,18 +81,22 @@ function planAction({ target, ...rest }: AnyFacts): Step {
   }
   if (target === undefined) return fail('Deleted', `${describeSnapshotSource(spec.of)} was deleted`);
   const facts = { ...rest, target };
-  const ofInstance = facts as OperationFacts<Instance>; // admission allows no volume for these actions
+  const withInstance = facts as OperationFacts<Instance>; // admission allows no volume for these actions
   switch (facts.operation.spec.action) {
     case 'Restart':
-      return planRestart(ofInstance);
+      return planRestart(withInstance);
     case 'ForceStop':
-      return planForceStop(ofInstance);
+      return planForceStop(withInstance);
     case 'Restore':
     case 'Rebuild':
       return planRestoreOrRebuild(facts);
     case 'Copy':
     case 'Publish':
       return planCopy(facts);
+    case 'Move':
+      return planPoolMove(withInstance);
+    case 'Rename':
+      throw new Error('Rename outlasts its target, and is planned by planRename');
     case 'RestoreBackup':
     case 'RestoreTrash':
       throw new Error('RestoreBackup has no target, and is planned by planBackupRestore');
@@ -82,9 +108,15 @@ function hasBegun(facts: AnyFacts): boolean {
   const { action, phase } = findDispatchedRequest(facts) ?? {};
   const reasonOf = (type: string): string | undefined => findCondition(facts.target?.status, type)?.reason;
   const { spec, status } = facts.operation;
+  if (spec.action === 'Rename') return hasRenameBegun(ofInstance(facts));
+  if (spec.action === 'Move') return hasPoolMoveBegun(ofInstance(facts));
   if (spec.to?.replace === true) return status?.applied === true && !isCreatedBy(facts);
   if (action === 'Restart') return reasonOf('Running') === 'Stopping';
   return phase === 'Done' || (phase === 'Started' && reasonOf('Ready') !== 'Failed');
+}
+
+export function isCleanupLate({ status }: Operation, nowMs: number): boolean {
+  return nowMs - Date.parse(status?.finishedAt ?? '') > cleanupTimeoutMs;
 }
 
 function planCleanup(facts: AnyFacts): Step | undefined {
@@ -94,7 +126,13 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     snapshot,
     nowMs,
   } = facts;
-  const isLate = nowMs - Date.parse(status?.finishedAt ?? '') > cleanupTimeoutMs;
+  const isLate = isCleanupLate(facts.operation, nowMs);
+  if (isRenameOrMove(spec)) {
+    if (isAbandoned(facts.operation)) return undefined;
+    const step = (spec.action === 'Rename' ? planRenameCleanup : planPoolMoveCleanup)(ofInstance(facts));
+    // A write is made even after a long election, because a request that is left in a spec would still be carried out.
+    return isLate && step?.kind === 'wait' ? undefined : step;
+  }
   const request = findDispatchedRequest(facts);
   if (target !== undefined && request !== undefined) {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };

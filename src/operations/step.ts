@@ -1,7 +1,11 @@
 import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Instance, InstanceStatusOperation } from '../api/generated/instance.ts';
-import type { Operation, OperationStatusOutcome } from '../api/generated/operation.ts';
+import type {
+  Operation,
+  OperationStatusFormerRoot,
+  OperationStatusOutcome,
+} from '../api/generated/operation.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
@@ -11,7 +15,7 @@ import {
   findDisruptionClaim,
   claimRemovesInstance,
 } from '../api/instance/claim.ts';
-import { classifyProgress, type Progress } from '../api/instance/instance-progress.ts';
+import { classifyProgress, type Progress, type WaitingProgress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 
 /** An annotation on the object that an Operation has created, with the UID of that Operation. */
@@ -23,11 +27,13 @@ export type Target = Instance | StorageVolume;
 export interface OperationFacts<T extends Target | undefined = Target> {
   readonly operation: Operation;
   readonly target: T;
+  /** The target while it is being deleted. `target` is undefined then. */
+  readonly deletedTarget?: Target | undefined;
   /** The snapshot that the operation names, or its temporary one. */
   readonly snapshot: Snapshot | undefined;
   /** The object that has the name in `spec.to`. The operation may not have created it. */
   readonly result: Image | Target | undefined;
-  /** The namespace's volumes and profiles, for a Copy with `spec.withVolumes`. */
+  /** The namespace's volumes and profiles, for a Copy with `spec.withVolumes`. A Move has the profiles. */
   readonly volumes?: readonly StorageVolume[];
   readonly profiles?: readonly Profile[];
   /** The target's `status.operation` belongs to an Operation whose finalizer was removed by force. */
@@ -37,8 +43,16 @@ export interface OperationFacts<T extends Target | undefined = Target> {
 
 export type Write =
   | { readonly kind: 'create'; readonly object: KubernetesObject; readonly dryRunFirst?: KubernetesObject }
-  | { readonly kind: 'patch'; readonly object: KubernetesObject; readonly patch: object }
+  | {
+      readonly kind: 'patch';
+      readonly object: KubernetesObject;
+      readonly patch: object;
+      /** Whose permissions it uses. The default is the requester's, and during the cleanup the controller's own. */
+      readonly by?: 'own' | 'requester';
+    }
   | { readonly kind: 'delete'; readonly object: KubernetesObject }
+  /** Deletes the new instance of a rename, unless it has changed. It may be getting the disk by then. */
+  | { readonly kind: 'withdraw'; readonly object: Instance }
   /** Hands the request to the member by setting the target's `status.operation`, or clears that field. */
   | {
       readonly kind: 'handOver';
@@ -51,7 +65,8 @@ export type Step =
   | { readonly kind: 'wait'; readonly message: string; readonly reason?: 'Blocked' | 'MemberOffline' }
   /** Records `status.applied`, so that the action is never repeated. */
   | { readonly kind: 'applied' }
-  /** Discards the cancelled outcome and continues, because the member began the work before the cancellation reached it. */
+  | { readonly kind: 'remember'; readonly formerRoot: OperationStatusFormerRoot }
+  /** Discards the outcome and continues, because the work began before the cancellation or the rollback reached it. */
   | { readonly kind: 'resume' }
   | End;
 
@@ -84,6 +99,12 @@ export function planWaitUntilReady(progress: Progress, prefix = ''): Step {
   const { isMemberOffline, isStalled, message } = progress;
   if (isMemberOffline) return { kind: 'wait', reason: 'MemberOffline', message };
   return isStalled ? fail('Stalled', prefix + message) : { kind: 'wait', message };
+}
+
+/** Waits also for a stalled object, because the cluster continues the work once the cause is fixed. */
+export function planWaitForFix({ isMemberOffline, isStalled, message }: WaitingProgress): Step {
+  if (isMemberOffline) return { kind: 'wait', reason: 'MemberOffline', message };
+  return isStalled ? { kind: 'wait', reason: 'Blocked', message } : { kind: 'wait', message };
 }
 
 /** The request that this operation has handed to the member, if any. */

@@ -139,7 +139,6 @@ describe('the web page: daily operations', function () {
       await visit.fill('New name', 'db');
       await visit.press('Rename');
       await confirm(visit, 'Rename old?', 'Rename');
-      visit.expect(/status of 404 .*\/old$/);
       await eventually('the rename', 90_000, async () =>
         assert.equal((await cluster().get(instances, 'db', { namespace })).spec.renamedFrom, undefined),
       );

@@ -48,8 +48,14 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     const assertHasData = await launchWithData('original', 'fast');
     await muster('copy original twin --target n2');
     await muster('rename twin renamed');
+    await muster('move renamed --storage local');
+    const listing = await cluster().kubectl(['get', 'operations']);
+    assert.match(listing, / Rename +twin +Succeeded/);
+    assert.match(listing, / Move +renamed +Succeeded/);
     await muster('start renamed');
     await waitUntilSettled(cluster(), 'renamed', 'n2');
+    const { spec } = await cluster().get(instances, 'renamed');
+    assert.deepEqual([spec.renamedFrom, spec.moveToPool], [undefined, undefined]);
     await assertHasData('renamed');
     await inside('renamed', 'rm /root/data');
     await assertHasData('original');

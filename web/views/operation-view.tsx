@@ -47,6 +47,7 @@ function OperationCards({ operation }: { readonly operation: Operation }) {
             ['Trash item', spec.trashItem?.name],
             ['Snapshot', spec.snapshot],
             ['Image', spec.image],
+            ['Pool', spec.pool],
             ['State', status.phase ?? 'Pending'],
             ['Progress', capitalize(status.outcome?.message ?? status.progress ?? '')],
             ['Requested by', status.requester?.name],

@@ -17,10 +17,19 @@ export interface Operation {
  */
 export interface OperationSpec {
   /**
-   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a RestorePoint. RestoreTrash: bring it back from a TrashItem. Volumes support Restore, Copy, RestoreBackup and RestoreTrash.
+   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a RestorePoint. RestoreTrash: bring it back from a TrashItem. Rename: give the instance the name in to.name. Move: move its root disk into another pool on the same member. Those two require feature level 7. Volumes support Restore, Copy, RestoreBackup and RestoreTrash.
    */
   action:
-    'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup' | 'RestoreTrash';
+    | 'Restart'
+    | 'ForceStop'
+    | 'Restore'
+    | 'Rebuild'
+    | 'Copy'
+    | 'Publish'
+    | 'RestoreBackup'
+    | 'RestoreTrash'
+    | 'Rename'
+    | 'Move';
   of: OperationOf;
   /**
    * For Copy: also copies the instance's writable volumes, as NAME-VOLUME; default false. For Restore: brings back the snapshot's volumes too, all or none; default true for a snapshot that has volumes.
@@ -46,6 +55,10 @@ export interface OperationSpec {
    * For Rebuild: the Image to use, which becomes spec.image of the instance. The default is its current image.
    */
   image?: string | undefined;
+  /**
+   * Required for Move: the StoragePool that gets the root disk and its snapshots. Neither pool may be shared.
+   */
+  pool?: string | undefined;
   /**
    * Required for RestoreBackup: the name of a RestorePoint in the same namespace.
    */
@@ -91,7 +104,7 @@ export interface OperationOf {
   name: string;
 }
 /**
- * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled. For RestoreBackup and RestoreTrash: another name to restore to.
+ * Required for Copy, Publish and Rename: the object to create in the same namespace. It is deleted if the operation fails or is cancelled. For RestoreBackup and RestoreTrash: another name to restore to.
  */
 export interface OperationTo {
   /**
@@ -106,6 +119,10 @@ export interface OperationTo {
    * For Publish: if the Image exists, give it the new content. It keeps its old content on failure. Default false.
    */
   replace?: boolean | undefined;
+  /**
+   * For Rename: keep the new Instance if the rename cannot begin. The operation then waits for a fix. If the original is deleted, it fails, and that Instance stays Stalled. Default false.
+   */
+  keep?: boolean | undefined;
   /**
    * For Publish: spec.source.compression of the Image.
    */
@@ -136,8 +153,9 @@ export interface OperationStatus {
    * Internal. The uid of the instance or volume. A later object with the same name is left alone.
    */
   targetUID?: string | undefined;
+  formerRoot?: OperationStatusFormerRoot | undefined;
   /**
-   * True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image exists, or the restore of a backup was requested. The operation then waits until the result is ready.
+   * True once the action has taken effect: the instance has stopped, the disk was replaced, or the copy or Image exists, or a rename, a move or the restore of a backup was requested. The operation then waits until the result is ready.
    */
   applied?: boolean | undefined;
   outcome?: OperationStatusOutcome | undefined;
@@ -158,6 +176,23 @@ export interface OperationStatusRequester {
    * The user's groups at that time.
    */
   groups: string[];
+}
+/**
+ * Internal. The root device before a Move, which a failure restores.
+ */
+export interface OperationStatusFormerRoot {
+  /**
+   * Its name.
+   */
+  device: string;
+  /**
+   * The pool that it named.
+   */
+  pool?: string | undefined;
+  /**
+   * True if the instance had no such device of its own.
+   */
+  inherited?: boolean | undefined;
 }
 /**
  * Internal. The final phase, recorded before the cleanup.

@@ -18,7 +18,7 @@ export const ownWrites: readonly OwnWrite[] = [
   {"cause":"RenameEnd","by":"the end of a rename","writer":"controller","paths":{"Instance":[["metadata","annotations","muster.dev/identity"]]}},
   {"cause":"Rollout","by":"its InstanceSet","writer":"controller","while":"ownedBySet","paths":{"Instance":[["spec"],["metadata","labels"],["metadata","annotations"]]}},
   {"cause":"MemberLost","by":"the loss of its member","writer":"controller","paths":{"Instance":[["spec","placement","member"]],"StorageVolume":[["spec","member"]]}},
-  {"cause":"Cleanup","by":"the cleanup of an Operation or a restore","writer":"controller","paths":{"Image":[["spec","source","member"],["spec","expiresAt"]],"Instance":[["spec","image"],["spec","running"],["spec","security","protectedFromDeletion"]]}},
+  {"cause":"Cleanup","by":"the cleanup of an Operation or a restore","writer":"controller","paths":{"Image":[["spec","source","member"],["spec","expiresAt"]],"Instance":[["spec","image"],["spec","moveToPool"],["spec","renamedFrom"],["spec","running"],["spec","security","protectedFromDeletion"],["metadata","annotations","muster.dev/source"]]}},
   {"cause":"Operation","by":"an Operation","writer":"operation","paths":{"Image":[["spec"]],"Instance":[["spec"],["metadata","annotations"]]}},
   {"cause":"Restore","by":"a restore","writer":"restore","paths":{"*":[["spec"],["data"]]}},
   {"cause":"RestoredMetadata","by":"a restore","writer":"restore","repeat":"applies","paths":{"*":[["metadata","labels"],["metadata","annotations"]]}},

@@ -2,6 +2,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { restoredByAnnotation } from '../cluster/backup.ts';
 import { gitRepositoryLabel } from '../cluster/git.ts';
 import type { Instance } from '../generated/instance.ts';
+import { formatSourceBinding, sourceAnnotation } from '../source-binding.ts';
 import { findPendingDiskRequests } from '../storage/disk-requests.ts';
 import { findDisruptionClaim, findBackupRestoreClaim } from './claim.ts';
 import { withoutOneShotRequests } from './without-one-shot-requests.ts';
@@ -19,11 +20,12 @@ export function buildRenamedInstance(former: Instance, name: string): Instance {
     ...annotations
   } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
+  const binding = formatSourceBinding(from, former.metadata.uid);
   const spec = { ...withoutOneShotRequests(former.spec), renamedFrom: from };
   return {
     apiVersion: former.apiVersion,
     kind: former.kind,
-    metadata: { namespace, name, labels, annotations },
+    metadata: { namespace, name, labels, annotations: { ...annotations, [sourceAnnotation]: binding } },
     spec,
   };
 }

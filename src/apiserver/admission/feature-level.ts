@@ -214,6 +214,10 @@ export const gatedFields: readonly GatedField[] = [
   [7, instances, 'status', 'standby', 'check'],
   [7, restrictions, 'spec', 'standby'],
   [7, restrictions, 'spec', 'standbyEverySeconds'],
+  [7, operations, 'spec', 'action', /^(Move|Rename)$/],
+  [7, operations, 'spec', 'pool'],
+  [7, operations, 'spec', 'to', 'keep'],
+  [7, operations, 'status', 'formerRoot'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

@@ -3,12 +3,13 @@ import type { StatusCause } from '../../api/api-error.ts';
 import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
-import { images, operations, snapshots } from '../../api/generated/resources.ts';
+import { images, operations, snapshots, storagePools } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
 import { usesBackupRestore, targetNameOf } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { requirePermission } from '../authz/authorizer.ts';
@@ -30,6 +31,8 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch', 'withVolumes'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace', 'to.compression'] },
     RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
+    Rename: { required: ['to'], optional: ['to.keep'] },
+    Move: { required: ['pool'] },
     RestoreTrash: { required: ['trashItem'], optional: ['to', 'overwrite', 'diskID'] },
   };
 const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
@@ -67,6 +70,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
       ? [
           ...checkFields(after.spec, isController),
           ...checkTarget(after, target, view),
+          ...checkPools(after.spec, target, view),
           ...checkRestoredSettings(after, target, view),
         ]
       : checkUpdate(before.spec, updated);
@@ -118,12 +122,13 @@ function checkRights(
     for (const right of listRestoreRights(spec)) requirePermission(authorizer, user, { ...common, ...right });
     return;
   }
-  if (action === 'Copy' || action === 'Publish') {
+  if (action === 'Rename') requirePermission(authorizer, user, { ...target, verb: 'delete' });
+  if (action === 'Copy' || action === 'Publish' || action === 'Rename') {
     requirePermission(authorizer, user, { ...target, verb: 'get' });
     requirePermission(authorizer, user, {
       ...common,
       verb: 'create',
-      resource: action === 'Copy' ? target.resource : images.plural,
+      resource: action === 'Publish' ? images.plural : target.resource,
     });
     return;
   }
@@ -174,6 +179,21 @@ function checkTarget(
   if (diskID === undefined || diskID === readDiskID(target)) return [];
   const problem = `it is not the current disk of ${describeSnapshotSource(of)}, so this would erase newer data; to erase that, use its status.diskID`;
   return [fieldCause.invalid('spec.diskID', diskID, problem)];
+}
+
+/** A member moves a disk only between its own pools, and would ignore the request. */
+function checkPools(
+  { pool }: OperationSpec,
+  target: Instance | StorageVolume | undefined,
+  view: StoreView,
+): readonly StatusCause[] {
+  if (pool === undefined) return [];
+  const driver = view.get(storagePools, { name: pool })?.spec.driver;
+  const isShared =
+    valueAt(target, ['status', 'sharedPool']) !== undefined ||
+    (driver !== undefined && isSharedDriver(driver));
+  const problem = 'an instance can enter or leave a shared pool only by moving to another member';
+  return isShared ? [fieldCause.invalid('spec.pool', pool, problem)] : [];
 }
 
 function checkUpdate(before: OperationSpec, after: OperationSpec): readonly StatusCause[] {

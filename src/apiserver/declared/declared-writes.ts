@@ -18,6 +18,7 @@ import { readClientSideManifest } from './declarations.ts';
 import { findDeletingRequest } from './deleting-requests.ts';
 import { keepDeclaredDefaults } from './find-conflicts.ts';
 import { describeObject, guardDeletion, guardEdit, type Guard } from './guard-commands.ts';
+import { guardPoolMove } from './guard-pool-move.ts';
 import { identifyRole, identifyWriter, type Sender, type SentWrite, type Writer } from './identify-writer.ts';
 import { keepDecisions } from './keep-decisions.ts';
 import { recordDecisions, withDecisions } from './record-decisions.ts';
@@ -134,6 +135,7 @@ export function finishDeclaredCreation(
   if (role === 'command' || role === 'user') {
     const guard = { view: viewStore(deps.store), role, warnings: exchange.warnings };
     guardRequest(deps, guard, { kind, stored: undefined, object });
+    guardPoolMove(deps, guard, object);
   }
   // The write that renames a snapshot also removes the former one.
   const removal = companions.find((one) => one.kind === 'delete' && one.key.startsWith(kind.prefix));
@@ -182,15 +184,16 @@ function guardRequest(
 ): void {
   const request = findDeletingRequest(write.stored, write.object);
   if (request === undefined) return;
-  const { target, edit, successor } = request;
+  const { target, edit, buildSuccessor } = request;
   const { group, version } = write.kind.served;
   const kind = target === undefined ? write.kind : registry.find(group, version, target.resource.plural);
   const entry = kind && store.get(storageKey(kind.prefix, { ...metadataOf(write.object), ...target }));
   if (kind === undefined || entry === undefined) return;
+  const stored = kind.codec.decode(entry);
   guardDeletion(guard, {
-    stored: kind.codec.decode(entry),
+    stored,
     type: typeOfObject(kind.served.schema),
-    successor,
+    successor: buildSuccessor?.(stored),
     // Without an edit of its own, the request only prepares a deletion that the command sends next.
     ...(edit !== undefined && { edit, isRequest: true }),
   });

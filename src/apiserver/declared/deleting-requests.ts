@@ -1,4 +1,7 @@
-import { instances, members, snapshots, transfers } from '../../api/generated/resources.ts';
+import type { InstanceSpec } from '../../api/generated/instance.ts';
+import type { Operation } from '../../api/generated/operation.ts';
+import { instances, members, operations, snapshots, transfers } from '../../api/generated/resources.ts';
+import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requests.ts';
 import { musterApiVersion, type KubernetesObject } from '../../api/meta.ts';
 import { compromisedAnnotation, forceRemovalAnnotation, renameAnnotation } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -14,7 +17,7 @@ export interface DeletingRequest {
   /** The edit of the manifests that has the same effect, if that is not just to remove the object. */
   readonly edit?: string;
   /** The object that replaces it. The manifest has to get its spec, too. */
-  readonly successor?: JsonObject;
+  readonly buildSuccessor?: (former: JsonObject) => JsonObject;
 }
 
 export function findDeletingRequest(
@@ -48,7 +51,8 @@ function findInNewObject(object: JsonObject): DeletingRequest | undefined {
     asText(valueAt(object, ['spec', field])),
   );
   if (object['kind'] === instances.kind && former !== '')
-    return { target: { resource: instances, name: former }, edit, successor: object };
+    return { target: { resource: instances, name: former }, edit, buildSuccessor: () => object };
+  if (object['kind'] === operations.kind) return findInOperation(object);
   if (object['kind'] === snapshots.kind && replaced !== '')
     return {
       target: { resource: snapshots, name: replaced },
@@ -61,5 +65,17 @@ function findInNewObject(object: JsonObject): DeletingRequest | undefined {
   return {
     target: { resource: snapshotSources[spec.of.kind], name: spec.of.name },
     edit: `add ${manifest}, and once it has completed, remove it and declare the object where it is then`,
+  };
+}
+
+function findInOperation(object: JsonObject): DeletingRequest | undefined {
+  const { action, of, to } = (object as unknown as Operation).spec; // validated before admission
+  if (action !== 'Rename') return undefined;
+  return {
+    target: { resource: instances, name: of.name },
+    edit: `set metadata.name: ${to?.name ?? ''}`,
+    buildSuccessor: (former) => ({
+      spec: { ...withoutOneShotRequests(former['spec'] as InstanceSpec), renamedFrom: of.name }, // validated when written
+    }),
   };
 }

@@ -20,6 +20,8 @@ export interface Guard {
   readonly view: StoreView;
   readonly role: 'command' | 'user';
   readonly warnings: Set<string>;
+  /** Set if an Operation will make the edit, which then overrules the manifest unless it is refused now. */
+  readonly isForOperation?: boolean;
 }
 
 const maxEdits = 10;
@@ -37,6 +39,7 @@ export function guardEdit(
     const reverter = findConcernedReverter(guard, stored, manager);
     if (reverter === undefined || suspendsItself(object, reverter)) continue;
     const lasts = ({ path }: ManifestConflict): boolean => {
+      if (guard.isForOperation === true) return role !== 'command' || reverter.sync === undefined;
       const entry = role === 'command' ? findListedWrite(view, { writer: role, object, path }) : undefined;
       return entry !== undefined && (entry.overrulesGit === true || reverter.sync === undefined);
     };

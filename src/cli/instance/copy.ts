@@ -1,8 +1,6 @@
 import { images, instances } from '../../api/generated/resources.ts';
-import { buildRenamedInstance } from '../../api/instance/build-renamed-instance.ts';
 import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
-import { rollBackFailedRename } from '../../operations/roll-back-failed-rename.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
 import {
@@ -10,18 +8,13 @@ import {
   type MemberAndPoolFlags,
 } from './shared/build-member-and-pool-changes.ts';
 import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
-import { findNameReferences } from './shared/find-name-references.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { requireExisting } from './shared/require-existing.ts';
-import { waitForInstance } from './shared/wait-for-instance.ts';
 import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { hasLinkPrefix, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { chooseSnapshot } from './snapshots.ts';
-import type { Instance } from '../../api/generated/instance.ts';
-import { describeError } from '../../base/describe-error.ts';
 import { applyOverrides, hasOverrides, type OverrideFlags } from './shared/override-spec.ts';
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { runOperation } from '../shared/run-operation.ts';
@@ -94,45 +87,6 @@ async function copyBeside(
   await runOperation(connection, instance, { action: 'Copy', snapshot, to, withVolumes }, flags);
   if (flags.wait === false) return;
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
-}
-
-/** Renames an instance with a single write. The cluster completes the rename even if this program exits. */
-export async function renameInstance(
-  connection: ClusterConnection,
-  from: string,
-  name: string,
-  { wait }: WaitFlags,
-): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
-  if (parseSnapshotArgument(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
-  const former = await getInstance(connection, from);
-  const wanted = buildRenamedInstance(former, name);
-  const references = await findNameReferences(connection, from, name);
-  const created = await clusterApi.create(instances, wanted, signal);
-  for (const line of references) console.error(line);
-  if (wait === false) return;
-  const renamed = await waitForInstance(connection, created, {
-    evaluate: classifyProgress,
-    done: 'has its name',
-  }).catch((error: unknown) => cancelRename(connection, from, created, error));
-  if (renamed === undefined) throw new Error(`${name} was deleted while this command waited for it`);
-  const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
-  // Clear `renamedFrom`. An instance with that field is not healed, and its saved manifest would take over the next instance
-  // that has the old name.
-  if (left === undefined)
-    await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
-  console.error(`Instance ${from} renamed to ${name}`);
-}
-
-async function cancelRename(
-  connection: ClusterConnection,
-  from: string,
-  created: Instance,
-  error: unknown,
-): Promise<never> {
-  if (!(await rollBackFailedRename(connection, created))) throw error;
-  await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is deleted' });
-  throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }
 
 /** `[IMAGE] INSTANCE`. As with deletion, a running instance requires `--force`. */

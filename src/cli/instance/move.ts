@@ -16,7 +16,7 @@ import { waitForInstance } from './shared/wait-for-instance.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { hasLinkPrefix, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { renameInstance } from './copy.ts';
+import { renameInstance } from './rename.ts';
 import { moveToPool } from './move-to-pool.ts';
 
 interface MoveFlags

@@ -57,7 +57,9 @@ export function addMoveCommands(program: Command): void {
     .description('rename an instance; a running one is restarted')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(lazyClusterAction(async () => (await load()).renameInstance, maxTimeoutMs));
+    .action(
+      lazyClusterAction(async () => (await import('../instance/rename.ts')).renameInstance, maxTimeoutMs),
+    );
   program
     .command('rebuild <image> [instance]')
     .usage('[options] [image] <instance>')

@@ -1,34 +1,32 @@
-import { randomUUID } from 'node:crypto';
-import { isApiError } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
 import {
   buildOperation,
+  isOperationUnavailable,
+  isRenameOrMove,
   type OperationRequest,
   usesBackupRestore,
   restoresVolumes,
   targetNameOf,
 } from '../../api/operation.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import { systemClock } from '../../base/clock.ts';
-import { advanceOperation, hasFinished } from '../../operations/advance-operation.ts';
+import { hasFinished } from '../../operations/advance-operation.ts';
+import { advanceLocally, buildLocalOperation, isLocalOperation } from '../../operations/run-locally.ts';
 import type { Target } from '../../operations/step.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
-import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { noteOnInterrupt } from './interrupt-note.ts';
 import { isWorthShowing, openProgressLine, mentionsByteCount } from './progress-line.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
-/** The pause between the steps of an operation that runs in this process. */
-const localStepMs = 100;
 /** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
 const timeoutMs = 120_000;
 
-/** Creates an Operation. Returns undefined below feature level 4, or if the user's role predates Operations. */
+/** Creates an Operation. Returns undefined below the action's feature level, or if the user's role predates Operations. */
 export async function createOperation(
   { clusterApi, signal }: Connection,
   target: Target,
@@ -38,7 +36,7 @@ export async function createOperation(
     .create(operations, buildOperation(target, request) as Operation, signal)
     .catch((error: unknown) => {
       // the server generates its name
-      if (isApiError(error, 'Forbidden', 'NotFound')) return undefined;
+      if (isOperationUnavailable(error, request)) return undefined;
       throw error;
     });
 }
@@ -50,8 +48,16 @@ export async function runOperation(
   request: OperationRequest,
   flags: WaitFlags = {},
 ): Promise<void> {
-  const created = await createOperation(connection, target, request);
-  await followOperation(connection, created ?? (await beginLocally(connection, target, request)), flags);
+  await followOperation(connection, await startOperation(connection, target, request), flags);
+}
+
+/** The first half of `runOperation`. The caller must follow the result, because it may exist only in this process. */
+export async function startOperation(
+  connection: Connection,
+  target: Target,
+  request: OperationRequest,
+): Promise<Operation> {
+  return (await createOperation(connection, target, request)) ?? beginLocally(connection, target, request);
 }
 
 /** Returns the Operation's success message. Ctrl-C cancels a copy; any other operation continues. */
@@ -62,10 +68,10 @@ export async function followOperation(
 ): Promise<string> {
   const of = { ...created.spec.of, name: targetNameOf(created.spec) };
   const isCopy = createsResult(created);
-  // A copy is followed even with --no-wait, because the next commands may use it.
-  if (wait === false && !isCopy) return '';
+  // These are followed even with --no-wait, until their write has been accepted, because the next commands may rely on it.
+  if (wait === false && !isCopy && !isRenameOrMove(created.spec)) return '';
   // A copy that runs in this process cannot outlive the process, so every signal cancels such a copy.
-  const isLocal = created.metadata.resourceVersion === undefined;
+  const isLocal = isLocalOperation(created);
   using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
   using _ = isCopy
     ? undefined
@@ -83,7 +89,7 @@ export async function followOperation(
     return undefined;
   };
   const follow = isLocal ? advanceLocally : watchOperation;
-  const { status } = await follow(connection, created, interrupt.signal, evaluate);
+  const { status } = await follow(connection, created, evaluate, interrupt.signal);
   if (wait === false && status?.applied === true) return '';
   const { phase, message = '' } = status?.outcome ?? {};
   if (phase !== 'Succeeded')
@@ -120,8 +126,8 @@ function describeRest({ metadata: { name, namespace = '', resourceVersion } }: O
 function watchOperation(
   connection: Connection,
   { metadata }: Operation,
-  interrupt: AbortSignal,
   evaluate: (operation: Operation) => Operation | undefined,
+  interrupt: AbortSignal,
 ): Promise<Operation> {
   const { clusterApi, signal } = connection;
   const cancel = (): Promise<Operation> =>
@@ -135,48 +141,19 @@ function watchOperation(
   });
 }
 
-function advanceLocally(
-  { clusterApi, signal }: Connection,
-  created: Operation,
-  interrupt: AbortSignal,
-  evaluate: (operation: Operation) => Operation | undefined,
-): Promise<Operation> {
-  const clients = { own: clusterApi, requester: clusterApi };
-  let operation = created;
-  return pollUntil({ signal }, localStepMs, async () => {
-    const next = { ...operation, spec: { ...operation.spec, cancel: interrupt.aborted } };
-    const status = await retryDuringElection(() =>
-      advanceOperation(clients, next, systemClock.now(), signal),
-    );
-    operation = { ...next, status };
-    return evaluate(operation);
-  });
-}
-
 /** An Operation that exists only in this process. A restore or rebuild is requested in the spec, which every member understands. */
 async function beginLocally(
   { clusterApi, signal }: Connection,
   target: Target,
   given: OperationRequest,
 ): Promise<Operation> {
-  const now = new Date(systemClock.now()).toISOString();
-  const { metadata, spec, ...head } = buildOperation(target, given);
-  const { action, image, snapshot, to } = spec;
-  const request = action === 'Rebuild' ? { image, rebuild: now } : { restore: { snapshot, request: now } };
-  if (to === undefined)
-    await clusterApi.mergePatch<Target>(
-      snapshotSources[spec.of.kind],
-      target.metadata,
-      { spec: request },
-      {},
-      signal,
-    );
-  return {
-    ...head,
-    metadata: { ...metadata, name: '', uid: randomUUID(), creationTimestamp: now },
-    spec: to === undefined ? { ...spec, request: now } : spec,
-    status: { targetUID: target.metadata.uid },
-  };
+  const local = buildLocalOperation(target, given);
+  const { action, image, of, snapshot, to } = local.spec;
+  if (to !== undefined || action === 'Move') return local;
+  const now = local.metadata.creationTimestamp;
+  const spec = action === 'Rebuild' ? { image, rebuild: now } : { restore: { snapshot, request: now } };
+  await clusterApi.mergePatch<Target>(snapshotSources[of.kind], target.metadata, { spec }, {}, signal);
+  return { ...local, spec: { ...local.spec, request: now } };
 }
 
 export const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

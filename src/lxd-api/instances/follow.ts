@@ -9,9 +9,10 @@ import {
   type Progress,
   findSpecRejection,
 } from '../../api/instance/instance-progress.ts';
-import { buildOperation, type OperationRequest } from '../../api/operation.ts';
+import { buildOperation, isOperationUnavailable, type OperationRequest } from '../../api/operation.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
+import { advanceLocally, buildLocalOperation, isLocalOperation } from '../../operations/run-locally.ts';
 import { autoGrantsHostAccess } from './grants.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, StartOperationOptions } from '../call.ts';
@@ -92,6 +93,15 @@ export function createOperation(
   return call.clusterApi.create(operations, wanted as Operation, call.signal); // the server generates its name
 }
 
+/** If the role or the feature level lacks the action, returns an Operation whose steps `followOperation` runs itself. */
+export function createOrBuildOperation(...order: Parameters<typeof createOperation>): Promise<Operation> {
+  const [, target, request, annotations] = order;
+  return createOperation(...order).catch((error: unknown) => {
+    if (!isOperationUnavailable(error, request)) throw error;
+    return buildLocalOperation(target, request, annotations);
+  });
+}
+
 /** Throws unless the Operation succeeds or `isEnough` returns true. */
 export async function followOperation(
   call: Call,
@@ -99,14 +109,18 @@ export async function followOperation(
   timeoutMs = diskTimeoutMs,
   isEnough: (current: Operation) => boolean = () => false,
 ): Promise<void> {
+  const isLocal = isLocalOperation(created);
+  const subject = isLocal ? 'it' : `Operation ${created.metadata.name}`;
   const check = (current: Operation): string | true => {
     if (hasFinished(current) || isEnough(current)) return true;
     const { reason = 'Running', message = '' } = findCondition(current.status, 'Ready') ?? {};
     if (current.status?.outcome === undefined && reason !== 'Running' && reason !== 'Changed')
-      throw new Error(`${message}; Operation ${created.metadata.name} continues once that is fixed`);
+      throw new Error(`${message}; ${subject} continues once that is fixed`);
     return current.status?.progress ?? 'waiting for a controller';
   };
-  const last = await waitUntil(call, operations, created, check, timeoutMs);
+  const last = isLocal
+    ? await advanceLocally(call, created, (current) => (check(current) === true ? current : undefined))
+    : await waitUntil(call, operations, created, check, timeoutMs);
   const { phase, message } = last.status?.outcome ?? {};
   if (hasFinished(last) && phase !== 'Succeeded') throw new Error(message);
 }

@@ -1,23 +1,27 @@
 import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
-import { buildRenamedInstance } from '../../api/instance/build-renamed-instance.ts';
-import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
+import { findRootDevice } from '../../api/instance/root-device.ts';
 import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import { describeMoveProgress, readMoveBlocker, isAtTarget } from '../../api/placement/move-target.ts';
 import { buildCancelPatch } from '../../api/placement/move.ts';
-import { rollBackFailedRename } from '../../operations/roll-back-failed-rename.ts';
-import { waitFor } from '../../runtime/wait-for.ts';
+import { createdByAnnotation } from '../../operations/step.ts';
 import type { Call } from '../call.ts';
 import { sendInstance } from '../migration/send-instance.ts';
-import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../objects.ts';
+import { checkName, getObject, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
 import { startTransfer } from '../run-transfer.ts';
-import { awaitChangeOrRevert, isUp } from './change-instance.ts';
+import { isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
-import { diskTimeoutMs, followInstance, startInstanceOperation } from './follow.ts';
-import { grantHostAccessToCopy, revokeAutomaticGrant } from './grants.ts';
+import {
+  createOrBuildOperation,
+  diskTimeoutMs,
+  followInstance,
+  followOperation,
+  startInstanceOperation,
+} from './follow.ts';
+import { revokeAutomaticGrant } from './grants.ts';
 import { getInstance } from './read-related-objects.ts';
 import { listSnapshots } from './snapshot-routes.ts';
 import { copyWithGrant } from './grant-copy.ts';
@@ -77,18 +81,18 @@ async function checkRename(call: Call, former: Instance, name: string): Promise<
 
 async function runRename(call: Call, former: Instance, name: string): Promise<void> {
   if (isUp(former)) throw new Error('Renaming of running container not allowed');
-  const created = await call.clusterApi.create(instances, buildRenamedInstance(former, name), call.signal);
-  await grantHostAccessToCopy(call, former, created);
-  await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
-    await rollBackFailedRename(call, created);
-    throw error;
+  const draft = { ...former, metadata: { namespace: call.namespace, name } };
+  await copyWithGrant(call, former, draft, async (marks) => {
+    const created = await createOrBuildOperation(call, former, { action: 'Rename', to: { name } }, marks);
+    return {
+      isCreatorOf: ({ metadata }) => metadata.annotations?.[createdByAnnotation] === created.metadata.uid,
+      follow: () => followOperation(call, created),
+    };
   });
-  await waitFor(call, instances, former, () => 'deleting the former name');
-  await patchInstance(call, created, { spec: { renamedFrom: null } });
   await revokeAutomaticGrant(call, former);
 }
 
-/** Moves the root disk to another pool of the same member, and reverts the request if that fails. */
+/** Moves the root disk to another pool of the same member. */
 async function moveToPool(
   call: Call,
   instance: Instance,
@@ -99,22 +103,12 @@ async function moveToPool(
     throw notSupported('A move to another pool under the same name, without snapshots or to another member,');
   if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be moved');
   const known = await listObjects(call, profiles);
-  const { devices } = expandWithExistingProfiles(instance, (name) =>
-    known.find(({ metadata }) => metadata.name === name),
-  );
-  const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
-  if (pool === undefined || pool === root?.disk?.pool)
+  const root = findRootDevice(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  if (pool === undefined || pool === root.disk?.pool)
     throw new LxdError(400, 'The instance is already in that project and pool');
   await requirePool(call, pool);
-  const device = { type: 'disk', disk: { ...root?.disk, path: '/', pool } } as const;
-  const changed = await changeObject(call, instances, instance, (stored) => ({
-    ...stored,
-    spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
-  }));
-  return startInstanceOperation(call, instance, migrating, async (lasting) => {
-    await awaitChangeOrRevert(lasting, instance, changed, diskTimeoutMs);
-    await patchInstance(lasting, instance, { spec: { moveToPool: null } });
-  });
+  const created = await createOrBuildOperation(call, instance, { action: 'Move', pool });
+  return startInstanceOperation(call, instance, migrating, (lasting) => followOperation(lasting, created));
 }
 
 async function move(call: Call, instance: Instance, target: string, name: string): Promise<Reply> {

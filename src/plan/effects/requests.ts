@@ -10,6 +10,7 @@ import {
   clusters,
   instances,
   operations,
+  profiles,
   storageVolumes,
   transfers,
   members,
@@ -17,6 +18,7 @@ import {
 } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Transfer } from '../../api/generated/transfer.ts';
+import { withPoolMove } from '../../api/instance/root-device.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { restoresVolumes } from '../../api/operation.ts';
 import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
@@ -89,7 +91,7 @@ function findTarget(scenario: Scenario, { metadata, spec: { of } }: Operation | 
 
 function followOperation(scenario: Scenario, operation: Operation, before: Operation | undefined): void {
   if (before !== undefined) return;
-  const { action, diskID, snapshot = '' } = operation.spec;
+  const { action, diskID, pool, snapshot = '', to } = operation.spec;
   const { instance, target } = findTarget(scenario, operation);
   if (target === undefined) return;
   if (instance === undefined) {
@@ -111,6 +113,11 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
       ...instance,
       status: { ...instance.status, operation: { name, uid, action, diskID, snapshot } },
     });
+  if (action === 'Rename') noteRename(scenario, instance, to?.name ?? '', operation);
+  if (pool !== undefined) {
+    const getProfile = (profile: string) => view.get(profiles, { ...instance.metadata, name: profile });
+    scenario.put(instances, withPoolMove(instance, getProfile, pool));
+  }
   if (action === 'ForceStop')
     scenario.put(instances, { ...instance, spec: { ...instance.spec, running: false } });
   if (action === 'Restart' && isRunning(instance))
@@ -149,7 +156,10 @@ function followRename(scenario: Scenario, successor: Instance, before: Instance 
   if (before !== undefined || name === undefined) return;
   const former = scenario.viewAfter().get(instances, { ...successor.metadata, name });
   if (former === undefined || !isRenameSource(successor, former)) return;
-  const message = `renamed to ${successor.metadata.name}, which takes over its disk`;
-  scenario.note(former, { type: 'Delete', message }, successor);
-  if (isRunning(former)) scenario.note(former, buildRestartEffect('the rename'), successor);
+  noteRename(scenario, former, successor.metadata.name, successor);
+}
+
+function noteRename(scenario: Scenario, former: Instance, name: string, cause: KubernetesObject): void {
+  scenario.note(former, { type: 'Delete', message: `renamed to ${name}, which takes over its disk` }, cause);
+  if (isRunning(former)) scenario.note(former, buildRestartEffect('the rename'), cause);
 }

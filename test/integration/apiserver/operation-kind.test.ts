@@ -56,6 +56,8 @@ describe('apiserver: the kind Operation', () => {
     [{ action: 'Restore', snapshot: 'web.a' }, /spec\.diskID: Required/],
     [{ action: 'Rebuild', diskID: 'other-0' }, /spec\.diskID: .*would erase newer data/],
     [{ action: 'Restart', snapshot: 'web.a' }, /spec\.snapshot: .*Restart does not use it/],
+    [{ action: 'Rename' }, /spec\.to: Required/],
+    [{ action: 'Move' }, /spec\.pool: Required/],
     [{ action: 'Copy' }, /spec\.to: Required/],
     [{ action: 'Copy', to: { name: 'b', replace: true } }, /spec\.to\.replace: .*Copy does not use it/],
     [{ action: 'Restart', of: data }, /volumes support only Restore, Copy, RestoreBackup and RestoreTrash/],
@@ -123,6 +125,8 @@ describe('apiserver: the kind Operation', () => {
       { action: 'Restore', snapshot: 'web.a', diskID },
       { action: 'Copy', to: { name: 'b' } },
       { action: 'Publish', to: { name: 'b' } },
+      { action: 'Rename', to: { name: 'b' } },
+      { action: 'Move', pool: 'fast' },
     ];
     for (const spec of others) {
       assert.equal((await create(spec, as)).code, 403, spec.action);

@@ -47,6 +47,11 @@ describe('cli: safeguards for commands with unexpected effects', function () {
   });
 
   it("names the tool that declares an instance, and does not copy Git's label in a rename", async () => {
+    // Below level 7 the command writes the new instance itself. This server has no controller for an Operation.
+    const clusters = '/apis/muster.dev/v1alpha1/clusters';
+    const head = { apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster' };
+    await api.send('POST', clusters, { ...head, metadata: { name: 'cluster' }, spec: {} });
+    await api.send('PATCH', `${clusters}/cluster/status`, { status: { featureLevel: 6 } }, merge);
     assert.match(
       (await muster('rename web shop --no-wait -n blue')).stderr,
       /^Warning: Argo CD .* declares Instance web, which will be gone/m,

@@ -219,6 +219,23 @@ describe('daemon: commands and controllers under Git', function () {
     assert.deepEqual(await listOverruled(), []);
   });
 
+  it('refuses the move of a declared root disk to another pool, and lets an Operation overrule it', async () => {
+    const devices = { root: { type: 'disk', disk: { path: '/', pool: 'local' } } };
+    await push({ 'disk.yaml': build('Instance', 'disk', { image: 'busybox', running: false, devices }) });
+    assert.equal((await muster('storage create fast btrfs')).code, 0);
+    await untilReady('disk');
+    const { code, stderr } = await muster('move disk --storage fast');
+    assert.match(stderr, /nothing was changed: .* in disk.yaml, set spec.devices.*"fast"/);
+    assert.equal(code, 1);
+    const spec = { action: 'Move', of: { kind: 'Instance', name: 'disk' }, pool: 'fast' };
+    await api.create(operations, build('Operation', 'to-fast', spec, at('to-fast')), signal);
+    await until(operations, at('to-fast'), (one) => isTrue(one?.status, 'Complete'));
+    assert.match((await listOverruled()).join(), /^Instance default\/disk spec.devices\S* Operation$/);
+    await push({ 'disk.yaml': undefined });
+    await api.delete(instances, at('disk'), {}, signal);
+    await until(instances, at('disk'), (one) => one === undefined);
+  });
+
   it('keeps the evacuation of an upgrade', async () => {
     const patch = (content: object, options = {}) =>
       api.mergePatch(clusters, { name: 'cluster' }, content, options, signal);

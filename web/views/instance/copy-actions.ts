@@ -8,7 +8,7 @@ import {
   operations,
   storagePools,
 } from '../../../src/api/generated/resources.ts';
-import { expandWithExistingProfiles } from '../../../src/api/instance/expand-instance.ts';
+import { buildRootOnPool, findRootDevice } from '../../../src/api/instance/root-device.ts';
 import { buildCancelPatch, isHandedOver } from '../../../src/api/placement/move.ts';
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
@@ -37,9 +37,7 @@ function requireKnown(resource: AnyResource, name: string): void {
 
 /** The root disk keeps its other settings, including those from a profile. */
 function onPool(instance: Instance, pool: string): object {
-  const { devices } = expandWithExistingProfiles(instance, profilesInNamespaceOf(instance));
-  const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
-  return { devices: { [name]: { type: 'disk', disk: { ...root?.disk, path: '/', pool } } } };
+  return { devices: buildRootOnPool(findRootDevice(instance, profilesInNamespaceOf(instance)), pool) };
 }
 
 /** Opens the new object as soon as it exists. The cluster does the rest, whether or not this page stays open. */

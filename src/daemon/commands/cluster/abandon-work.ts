@@ -11,17 +11,18 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { healableCondition } from '../../../api/healing/run-lease.ts';
 import { findPromotedStandbyCopy, standbyFreshCondition } from '../../../api/healing/standby.ts';
 import { survivableCondition } from '../../../api/healing/survivable.ts';
+import { abandonedReasons } from '../../../api/operation.ts';
 import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
 import type { WriteOperation } from '../../../consensus/store/store.ts';
 import type { PlanObjectRewrites } from './create-object-rewriter.ts';
 
 const causes = {
   recovered: {
-    reason: 'ClusterRecovered',
+    reason: abandonedReasons.recovered,
     message: "the cluster was recovered from one member's database, so its result is unknown",
   },
   restored: {
-    reason: 'ClusterRestored',
+    reason: abandonedReasons.restored,
     message: 'the cluster was restored from a backup, so its result is unknown',
   },
 };
