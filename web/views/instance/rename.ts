@@ -56,7 +56,7 @@ async function renameWithoutOperation(former: Instance, name: string, intent: In
     const stage = findRenameStage(left, successor);
     if (stage === 'HandedOver')
       await commit(toPatch(instances, successor, { spec: { renamedFrom: null } }), confirmed);
-    if (stage === 'HandedOver' || stage === 'Done') return openObject(instances, successor);
+    if (stage === 'HandedOver' || stage === 'Done') break;
     const progress = classifyProgress(successor);
     const isStalled = progress.kind === 'waiting' && progress.isStalled;
     if (isStalled || performance.now() > endMs) {
@@ -68,6 +68,7 @@ async function renameWithoutOperation(former: Instance, name: string, intent: In
     }
     await sleep(pollMs);
   }
+  openObject(instances, created);
 }
 
 /** Returns undefined once the instance is gone. Retries while the member does not answer, for at most a minute. */

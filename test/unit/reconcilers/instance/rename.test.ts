@@ -70,7 +70,8 @@ describe('reconcilers/instance/rename', () => {
   ] as const;
   for (const [name, binding, createdAt, isTaken] of bindings)
     it(name, async () => {
-      const [from, to] = [former(), heir()];
+      const from = former();
+      const to = heir();
       const annotations = binding === undefined ? {} : { [sourceAnnotation]: binding };
       Object.assign(from.metadata, { creationTimestamp: createdAt });
       Object.assign(to.metadata, { creationTimestamp: time, annotations });
