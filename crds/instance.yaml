@@ -3370,7 +3370,8 @@ spec:
                     networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no
                     member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown.
                     From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits
-                    for memory, has a nearly full disk or volume, or has lost lxcfs.
+                    for memory, has a nearly full disk or volume, or has lost lxcfs. OverSize is present if the files of a restored
+                    or resized root disk leave no space within its size.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

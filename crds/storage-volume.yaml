@@ -489,7 +489,8 @@ spec:
                   x-muster-ref: none
                 conditions:
                   description: >-
-                    Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used.
+                    Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is
+                    present if its files leave no space within its size after a restore or a resize.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -29,6 +29,7 @@ import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { listInstancesOrVolumes } from './shared/list-instances-or-volumes.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import { followOperation } from './shared/run-operation.ts';
+import { listUnreported, markReported, markUnreported, resumeUnreported } from './trash-retry.ts';
 
 interface RestoreFlags {
   readonly instance?: string;
@@ -68,7 +69,17 @@ export async function restoreTrash(
   const { clusterApi, namespace, signal } = connection;
   const { as, overwrite, keepVolumes = false } = flags;
   if (as === '') throw new UsageError('--as needs a name');
-  const item = await chooseItem(connection, word, flags);
+  const wanted = readWanted(word, flags);
+  if (wanted !== undefined && overwrite === true) {
+    const target = { ...wanted, name: as ?? wanted.name };
+    if (
+      await resumeUnreported(connection, target, async () => (await findNewestItem(connection, wanted))?.item)
+    ) {
+      console.log(`${describeSnapshotSource(target)} restored`);
+      return;
+    }
+  }
+  const item = await (wanted ? chooseNewestItem(connection, wanted) : findNamedItem(connection, word ?? ''));
   const { metadata, spec } = item;
   if (keepVolumes && spec.of.kind !== 'Instance')
     throw new UsageError('--keep-volumes applies only to an instance');
@@ -109,8 +120,11 @@ export async function restoreTrash(
     to: as === undefined && target.name === of.name ? undefined : { name: target.name },
     overwrite,
   };
-  const create = (wanted: typeof request): Promise<Operation> =>
-    clusterApi.create(operations, buildBackupOperation(namespace, wanted, existing) as Operation, signal); // the server generates its name
+  const superseded = overwrite === true ? await listUnreported(connection, target) : [];
+  const create = (fields: typeof request): Promise<Operation> => {
+    const operation = buildBackupOperation(namespace, fields, existing) as Operation; // the server generates its name
+    return clusterApi.create(operations, overwrite === true ? markUnreported(operation) : operation, signal);
+  };
   const created = await create(request).catch((error: unknown) => {
     // Release 0.4.0 does not know `withVolumes`, and says which volumes it leaves as they are.
     if (!isApiError(error, 'BadRequest')) throw error;
@@ -118,6 +132,7 @@ export async function restoreTrash(
   });
   console.error(`restoring ${metadata.name}, which was erased at ${spec.erasedAt}`);
   const notes = await followOperation(connection, created, {});
+  for (const operation of [...superseded, created]) await markReported(connection, operation);
   if (notes !== '') console.error(`Note: ${sanitizeLine(notes)}`);
   console.log(`${describeSnapshotSource(target)} restored`);
 }
@@ -181,35 +196,56 @@ function isErasing({ status }: TrashItem): boolean {
   return findCondition(status, 'Ready')?.reason === erasingReason;
 }
 
-/** An administrator can also name an item of a deleted namespace, to restore it into the current namespace. */
-async function chooseItem(
-  connection: ClusterConnection,
+/** Returns the instance or volume that the flags name, or undefined if an item is named. */
+function readWanted(
   word: string | undefined,
   { instance, volume }: RestoreFlags,
-): Promise<TrashItem> {
+): OperationSpec['of'] | undefined {
   if ([word, instance, volume].filter((given) => given !== undefined).length !== 1)
     throw new UsageError('specify one of: an item, --instance NAME or --volume NAME');
+  if (instance !== undefined) return { kind: 'Instance', name: instance };
+  return volume === undefined ? undefined : { kind: 'StorageVolume', name: volume };
+}
+
+async function findNewestItem(
+  connection: ClusterConnection,
+  wanted: OperationSpec['of'],
+): Promise<{ readonly item: TrashItem; readonly isNamesake: boolean } | undefined> {
+  const all = await fetchItems(connection, connection.namespace);
+  const present = await listInstancesOrVolumes(connection, wanted);
+  const items = all.filter((one) => one.spec.of.kind === wanted.kind && !isSecondItemOfDisk(one, all));
+  const relate = (item: TrashItem) => {
+    const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
+    return matchRecordedIdentity(record, wanted.name, present);
+  };
+  const item = items.find((one) => relate(one) === 'own') ?? items.find((one) => relate(one) === 'namesake');
+  return item && { item, isNamesake: relate(item) === 'namesake' };
+}
+
+/** Release 0.5.0 could give the disk of a swap a second item, which lacks the group that links it to its volumes. */
+function isSecondItemOfDisk(item: TrashItem, all: readonly TrashItem[]): boolean {
+  const { disk, member } = item.spec;
+  return (
+    isStrayItem(item) &&
+    all.some(({ spec }) => spec.reason === 'Swapped' && spec.disk === disk && spec.member === member)
+  );
+}
+
+async function chooseNewestItem(
+  connection: ClusterConnection,
+  wanted: OperationSpec['of'],
+): Promise<TrashItem> {
+  const { item, isNamesake } =
+    (await findNewestItem(connection, wanted)) ??
+    refuse(connection, `no disk of ${describeSnapshotSource(wanted)}`);
+  if (isNamesake)
+    console.error(`Note: ${item.metadata.name} is of an earlier ${describeSnapshotSource(wanted)}`);
+  return item;
+}
+
+/** An administrator can also name an item of a deleted namespace, to restore it into the current namespace. */
+async function findNamedItem(connection: ClusterConnection, word: string): Promise<TrashItem> {
   const own = await fetchItems(connection, connection.namespace);
-  if (word === undefined) {
-    const wanted =
-      instance === undefined
-        ? ({ kind: 'StorageVolume', name: volume ?? '' } as const)
-        : ({ kind: 'Instance', name: instance } as const);
-    const present = await listInstancesOrVolumes(connection, wanted);
-    const relate = (item: TrashItem) => {
-      const record = { name: item.spec.of.name, identity: identityOf(readManifest(item).metadata) };
-      return item.spec.of.kind === wanted.kind
-        ? matchRecordedIdentity(record, wanted.name, present)
-        : undefined;
-    };
-    const item =
-      own.find((one) => relate(one) === 'own') ??
-      own.find((one) => relate(one) === 'namesake') ??
-      refuse(connection, `no disk of ${describeSnapshotSource(wanted)}`);
-    if (relate(item) === 'namesake')
-      console.error(`Note: ${item.metadata.name} is of an earlier ${describeSnapshotSource(wanted)}`);
-    return item;
-  }
   const isNamed = ({ metadata }: TrashItem): boolean => metadata.name === word;
   const found =
     own.find(isNamed) ??

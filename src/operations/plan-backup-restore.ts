@@ -1,4 +1,5 @@
 import {
+  isIncompleteReason,
   isRestoreFinished,
   restoreNotStartedReason,
   restoreRefusedReason,
@@ -93,7 +94,7 @@ function describeProgress({ status }: BackupRestore): string {
 }
 
 /**
- * Converts the result of a BackupRestore. Its message is passed on only for a rejection or refusal, which is about the
+ * Converts the result of a BackupRestore. Its message is passed on only for a rejection, a refusal or an incomplete result, which is about the
  * requester's own objects. Any other message can name the backup destination or its Secrets.
  */
 function describeEnd({ metadata, spec, status }: BackupRestore): Step {
@@ -102,6 +103,7 @@ function describeEnd({ metadata, spec, status }: BackupRestore): Step {
   if (
     reason === restoreRejectedReason ||
     reason === restoreRefusedReason ||
+    isIncompleteReason(reason) ||
     (spec.trashItem ?? spec.snapshot) !== undefined
   )
     return fail(reason ?? 'RestoreFailed', message);

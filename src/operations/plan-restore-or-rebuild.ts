@@ -4,7 +4,13 @@ import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
 import { classifyProgress } from '../api/instance/instance-progress.ts';
 import { findPendingDiskRequests, readDiskID, type DiskOwner } from '../api/storage/disk-requests.ts';
-import { withSnapshotSettings } from '../api/storage/snapshot-settings.ts';
+import { overSizeCondition } from '../api/storage/disk-space.ts';
+import {
+  formatSettings,
+  formerSettingsAnnotation,
+  settingsRestoredByAnnotation,
+  withSnapshotSettings,
+} from '../api/storage/snapshot-settings.ts';
 import { asObject } from '../base/json-object.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import { planSnapshotWait } from './plan-snapshot.ts';
@@ -22,8 +28,8 @@ import {
   type Step,
 } from './step.ts';
 
-/** An annotation on an instance, with the UID of the last Operation that has restored its settings. */
-const settingsAnnotation = 'muster.dev/settings-restored-by';
+/** All annotations of an object may have 256 KiB together. */
+const maxFormerSettingsBytes = 192 * 1_024;
 
 /** Plans the actions Restore and Rebuild. */
 export function planRestoreOrRebuild(facts: OperationFacts): Step {
@@ -31,8 +37,7 @@ export function planRestoreOrRebuild(facts: OperationFacts): Step {
     operation: { spec, status },
     target,
   } = facts;
-  if (status?.applied === true)
-    return planWaitUntilReady(classifyProgress(target), 'the disk was replaced, but: ');
+  if (status?.applied === true) return planAfterReplacement(facts);
   if (spec.request !== undefined) return followSpecRequest(facts);
   const request = findDispatchedRequest(facts);
   if (request?.phase === 'Done') return { kind: 'applied' };
@@ -52,16 +57,34 @@ export function planRestoreOrRebuild(facts: OperationFacts): Step {
         dispatchRequestToMember(facts, { action: 'Restore', diskID: spec.diskID, snapshot: spec.snapshot }));
 }
 
+function planAfterReplacement({ operation: { metadata, spec }, target }: OperationFacts): Step {
+  const prefix = 'the disk was replaced, but: ';
+  if (spec.withSettings === true && target.metadata.annotations?.[formerSettingsAnnotation] !== undefined) {
+    const patch = { metadata: { annotations: { [formerSettingsAnnotation]: null } } };
+    return { kind: 'patch', object: target, patch };
+  }
+  // A BackupRestore checks all its disks at its end. It would be undone if this step failed.
+  const isAlone = metadata.annotations?.[restoredByAnnotation] === undefined;
+  const overSize = findCondition(target.status, overSizeCondition);
+  if (isAlone && overSize !== undefined) return fail(overSizeCondition, prefix + overSize.message);
+  return planWaitUntilReady(classifyProgress(target), prefix);
+}
+
 /** Restores the snapshot's settings before its disk, so that the disk stays unchanged if the API rejects the settings. */
 function planSettings({ operation: { metadata, spec }, snapshot, target }: OperationFacts): Step | undefined {
   if (spec.withSettings !== true || snapshot === undefined || !isInstance(target)) return undefined;
   // The annotation shows that the write is done. Comparing the specs cannot, because admission may add defaults.
-  if (target.metadata.annotations?.[settingsAnnotation] === metadata.uid) return undefined;
+  if (target.metadata.annotations?.[settingsRestoredByAnnotation] === metadata.uid) return undefined;
   const wanted = withSnapshotSettings(target, snapshot);
   if (wanted === undefined)
     return fail('NoSettings', 'the snapshot holds only the disk; restore it without settings');
   if (mergeDiff(target.spec, wanted.spec) === undefined) return undefined;
-  const annotations = { ...wanted.metadata.annotations, [settingsAnnotation]: metadata.uid };
+  const former = formatSettings(target);
+  const annotations = {
+    ...wanted.metadata.annotations,
+    [settingsRestoredByAnnotation]: metadata.uid,
+    [formerSettingsAnnotation]: Buffer.byteLength(former) > maxFormerSettingsBytes ? undefined : former,
+  };
   const patch = asObject(mergeDiff(target, { ...wanted, metadata: { ...wanted.metadata, annotations } }));
   return { kind: 'patch', object: target, patch };
 }

@@ -1,5 +1,10 @@
 import { secrets } from '../api/builtin.ts';
-import { isRestoreFinished, restoreNotStartedReason } from '../api/cluster/backup.ts';
+import {
+  isIncompleteReason,
+  isRestoreFinished,
+  restoreDisksMissingReason,
+  restoreNotStartedReason,
+} from '../api/cluster/backup.ts';
 import { setCondition } from '../api/conditions.ts';
 import type {
   BackupRestore,
@@ -26,10 +31,11 @@ import { retryDuringElection } from '../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { maxRestoreDurationMs } from './apply/claim-instances.ts';
+import { namePlanSecret } from './apply/saved-plan.ts';
 import { finishSwaps } from './apply/swap-disks.ts';
 import { findConflicts } from './plan/plan-refill.ts';
 import type { RestoreJob } from './restore-job.ts';
-import { runRestore, type RestoreOutcome, type RunDeps } from './run-restore.ts';
+import { resumeRestore, runRestore, type RestoreOutcome, type RunDeps } from './run-restore.ts';
 import { nameContentsSecret } from './sources/read-contents.ts';
 import { undoRefill, undoRestore } from './undo-restore.ts';
 
@@ -156,14 +162,18 @@ async function attempt(
       },
     };
   };
-  const progress = { isCommitted: false };
+  const progress = { isCommitted: restore.status?.committed === true, unswapped: [] as readonly string[] };
+  const describeLateFailure = (cause: string): RestoreOutcome =>
+    progress.unswapped.length === 0
+      ? describeNotStarted(cause)
+      : { phase: 'Failed', reason: restoreDisksMissingReason, message: progress.unswapped.join('; ') };
   /** Undoes the restore. Returns false if it is too late for that. */
   const undo = async (message: string): Promise<boolean> => {
     const said = { reason: 'Undoing', message: `undoing its changes: ${message}` };
     const { status } = await writeStatus(deps, restore, { upload: undefined }, said, lasting);
     if (status?.committed === true) {
       progress.isCommitted = true;
-      await finishSwaps(buildJob(lasting), status.restored ?? []);
+      progress.unswapped = await finishSwaps(buildJob(lasting), status.restored ?? []);
       return false;
     }
     if (status?.items !== undefined) await undoRefill(buildJob(lasting), status.items, message);
@@ -175,13 +185,16 @@ async function attempt(
   };
   let outcome = refusal;
   try {
-    if (restore.status?.restored !== undefined && !(await undo('an attempt was interrupted')))
-      outcome = describeNotStarted('the restore was interrupted');
+    const resumed = progress.isCommitted ? await resumeRestore(buildJob(lasting)) : undefined;
+    if (resumed !== undefined) outcome = resumed;
+    else if (restore.status?.restored !== undefined && !(await undo('an attempt was interrupted')))
+      outcome = describeLateFailure('the restore was interrupted');
     outcome ??= await runRestore(deps, buildJob(AbortSignal.any([lasting, deleted.signal])));
     lasting.throwIfAborted();
     const cause = deleted.signal.aborted ? describeError(deleted.signal.reason) : outcome.message;
-    if (outcome.phase !== 'Succeeded' && outcome.reason !== restoreNotStartedReason) {
-      if (!(await undo(cause))) outcome = describeNotStarted(outcome.message);
+    const isKept = outcome.reason === restoreNotStartedReason || isIncompleteReason(outcome.reason);
+    if (outcome.phase !== 'Succeeded' && !isKept) {
+      if (!(await undo(cause))) outcome = describeLateFailure(outcome.message);
       else if (deleted.signal.aborted) outcome = { phase: 'Cancelled', reason: 'Cancelled', message: cause };
     }
   } catch (error) {
@@ -192,8 +205,9 @@ async function attempt(
     outcome = { phase: 'Failed', reason: 'UndoFailed', message };
   }
   await writeStatus(deps, restore, { phase: outcome.phase }, outcome, lasting);
-  // If this deletion fails, the Secret is garbage-collected later through its owner reference.
-  await clusterApi.delete(secrets, nameContentsSecret(restore), {}, until);
+  // If this deletion fails, the Secrets are garbage-collected later through their owner reference.
+  for (const name of [nameContentsSecret(restore), namePlanSecret(restore)])
+    await clusterApi.delete(secrets, name, {}, until);
 }
 
 function describeNotStarted(cause: string): RestoreOutcome {

@@ -3,6 +3,7 @@ import type { ImportStatus } from '../api/formats/export-index.ts';
 import { images } from '../api/generated/resources.ts';
 import { describeError } from '../base/describe-error.ts';
 import { applyPlan } from './apply/apply-plan.ts';
+import { IncompleteRestoreError } from './apply/require-usable-disks.ts';
 import { releaseImage } from './apply/stage-disk.ts';
 import { describeState, isReady, type Client } from './client.ts';
 import type { ImportRequest } from './plan/plan-import.ts';
@@ -54,7 +55,9 @@ export async function importArchive(
         : new ApiError({ ...problem.status, message: await undo(job, problem) });
     }
     client.lasting.throwIfAborted();
-    const message = order.isAtomic === true ? await undo(job, error) : await leave(job, about.name, error);
+    const giveUp = (): Promise<string> =>
+      order.isAtomic === true ? undo(job, error) : leave(job, about.name, error);
+    const message = error instanceof IncompleteRestoreError ? error.message : await giveUp();
     report({ phase: 'Failed', ...about, message });
     return;
   }

@@ -21,8 +21,11 @@ import type { DestinationDeps } from '../backup/open-backup-destination.ts';
 import { describeError } from '../base/describe-error.ts';
 import { applyPlan, dryRunPlan } from './apply/apply-plan.ts';
 import { claimInstance, isClaimedBy, maxRestoreDurationMs } from './apply/claim-instances.ts';
+import { finishPlan } from './apply/finish-plan.ts';
+import { IncompleteRestoreError } from './apply/require-usable-disks.ts';
 import { restoreIntoExistingObjects } from './apply/restore-into-existing-objects.ts';
 import { planSnapshotRestore, restoreWithVolumes } from './apply/restore-with-volumes.ts';
+import { readSavedPlan } from './apply/saved-plan.ts';
 import { listAll, poll } from './client.ts';
 import { restoredKinds } from './kinds.ts';
 import { checkSpace } from './plan/check-space.ts';
@@ -72,11 +75,29 @@ export async function runRestore(deps: RunDeps, job: RestoreJob): Promise<Restor
     const message = await (source && plan ? applyPlan(job, source, plan) : restoreIntoExistingObjects(job));
     return { phase: 'Succeeded', reason: 'Succeeded', message };
   } catch (error) {
+    if (error instanceof IncompleteRestoreError) return describeIncomplete(error);
     // If the API was unavailable, a refill (a restore of existing objects' disks) continues in its next attempt.
     if (of === undefined && isApiError(error) && !isApiError(error, 'Forbidden', 'Invalid')) throw error;
     if (reason === 'ItemsFailed' && isApiError(error, 'Forbidden', 'Invalid')) reason = restoreRefusedReason;
     return { phase: 'Failed', reason, message: describeError(error) };
   }
+}
+
+/** Finishes a restore that an earlier attempt has committed. Returns undefined if that attempt has left no plan. */
+export async function resumeRestore(job: RestoreJob): Promise<RestoreOutcome | undefined> {
+  const plan = await readSavedPlan(job);
+  if (plan === undefined) return undefined;
+  try {
+    const message = await finishPlan(job, plan, job.restore.status?.restored ?? []);
+    return { phase: 'Succeeded', reason: 'Succeeded', message };
+  } catch (error) {
+    if (error instanceof IncompleteRestoreError) return describeIncomplete(error);
+    return { phase: 'Failed', reason: 'ItemsFailed', message: describeError(error) };
+  }
+}
+
+function describeIncomplete({ reason, message }: IncompleteRestoreError): RestoreOutcome {
+  return { phase: 'Failed', reason, message };
 }
 
 /**

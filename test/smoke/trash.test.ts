@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
-import { isTrue } from '../../src/api/conditions.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import {
   instances,
   snapshots,
@@ -182,6 +184,36 @@ describe('smoke: the trash of a new cluster', function () {
     );
     const events = await cluster().kubectl(['get', 'events', '--field-selector', 'reason=Dropped']);
     assert.match(events, /junk cannot be restored any more: pool small is short of space/);
+  });
+
+  it('fails a restore whose root disk and volume exceed their sizes, and names the sizes that they need', async () => {
+    const place = path.join(cluster().directory, 'backups');
+    await mkdir(place);
+    await muster('storage volume create small tight size=8MiB');
+    await muster('launch busybox tight --storage small -d root,size=12MiB -v tight:/data');
+    await cluster().kubectl(['label', 'instance', 'tight', 'app=tight']);
+    // The copies share their data until a backup stores each of them.
+    const fill = 'head -c 4000000 /dev/urandom >a; sync; for n in 1 2 3; do cp --reflink=always a $n; done';
+    await shell('tight', `set -e; for d in / /data; do cd $d; ${fill}; done`);
+    await muster(`backup create tight ${place} --member n1 --selector app=tight`);
+    await muster('backup run tight');
+    const words = ['backup', 'restore', place, '--instance', 'tight', '--as', 'over'];
+    const { code, stderr } = await tryMuster(cluster(), words);
+    const [, size = ''] = /instance default\/over: cannot write .*? at least (\d+MiB)/.exec(stderr) ?? [];
+    assert(code === 1 && size !== '' && stderr.includes('volume default/over-tight: cannot write'), stderr);
+    await eventually('its Events', 20_000, async () =>
+      assert.match(
+        await cluster().kubectl(['get', 'events', '--field-selector', 'reason=OverSize']),
+        /instance\/over /,
+      ),
+    );
+    await muster(`config device set over root size=${size}`);
+    await eventually('a write', 60_000, async () => {
+      assert.equal(findCondition((await cluster().get(instances, 'over')).status, 'OverSize'), undefined);
+      await shell('over', 'echo more >/more; sync');
+    });
+    await muster('delete --force --purge tight over');
+    for (const name of ['tight', 'over-tight']) await muster(`storage volume delete small ${name} --purge`);
   });
 
   it('gives an overwritten instance its address, although its MAC address changes', async () => {

@@ -1,6 +1,7 @@
 import type { BackupRestore, BackupRestoreStatusItem } from '../generated/backup-restore.ts';
 import type { BackupSchedule } from '../generated/backup-schedule.ts';
 import type { Operation } from '../generated/operation.ts';
+import { overSizeCondition } from '../storage/disk-space.ts';
 
 /** The endpoint that returns a backup of the whole cluster. Any member serves it. */
 export const backupPath = '/muster/v1/backup';
@@ -105,6 +106,14 @@ export const restoredFromAnnotation = 'muster.dev/restored-from';
 
 /** The reason of a BackupRestore that failed after `status.committed`. Nothing was undone. */
 export const restoreNotStartedReason = 'NotStarted';
+
+/** The reason of a BackupRestore that has restored what it could, while a disk in its scope is missing. Nothing was undone. */
+export const restoreDisksMissingReason = 'DisksMissing';
+
+/** Whether a restore has failed because a disk is missing or cannot be written to. It has kept what it has restored. */
+export function isIncompleteReason(reason: string | undefined): boolean {
+  return reason === restoreDisksMissingReason || reason === overSizeCondition;
+}
 
 export function isRestoreFinished({ status }: BackupRestore | Operation): boolean {
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');

@@ -1474,7 +1474,7 @@ export interface InstanceStatus {
   pastRequests?: string[] | undefined;
   restored?: InstanceStatusRestored | undefined;
   /**
-   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown. From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits for memory, has a nearly full disk or volume, or has lost lxcfs.
+   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown. From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits for memory, has a nearly full disk or volume, or has lost lxcfs. OverSize is present if the files of a restored or resized root disk leave no space within its size.
    */
   conditions?: Condition[] | undefined;
 }

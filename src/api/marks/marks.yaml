@@ -286,6 +286,16 @@ force-stop:
     `PID@STARTED`, from `status.pid` and `status.startedAt`: when this run has to stop, it is killed without a shutdown.
     It does not affect later runs.
 
+former-settings:
+  part: annotation
+  setBy: internal
+  on: Instance
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    Its settings before the running Operation restored those of a snapshot. They go to the trash with the former disk.
+
 former-spec:
   part: annotation
   setBy: internal
@@ -860,6 +870,16 @@ transfer:
   meaning: >-
     The `status.run` of the Transfer that deletes the snapshot when it ends.
 
+trash-group:
+  part: annotation
+  setBy: internal
+  on: Operation
+  guard: creator
+  copy: drop
+  restore: drop
+  meaning: >-
+    The `spec.group` of the TrashItem that the replaced disk becomes.
+
 unaccepted:
   part: annotation
   setBy: internal
@@ -870,3 +890,12 @@ unaccepted:
   meaning: >-
     A tenant may have written its request for host access, so it gets no [automatic
     grant](lxd-api/index.md#automatic-grants). An administrator may remove it.
+unreported:
+  part: annotation
+  setBy: internal
+  on: Operation
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    `muster trash restore --overwrite` has not reported its success yet, so that repeating the command does not undo it.

@@ -1,6 +1,7 @@
 import { asObject, isJsonObject, parseJson, valueAt } from '../../base/json-object.ts';
 import type { Instance, InstanceSpec } from '../generated/instance.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
+import type { StorageVolume } from '../generated/storage-volume.ts';
 import { lxdSpellingsAnnotation } from '../names.ts';
 
 /** The spec fields that a snapshot keeps: all but those for the disk, placement, power state and one-shot requests. */
@@ -59,6 +60,20 @@ export function withSnapshotSettings(
   const annotations =
     typeof spellings === 'string' ? { ...others, [lxdSpellingsAnnotation]: spellings } : others;
   return { ...instance, metadata: { ...instance.metadata, annotations }, spec: spec as InstanceSpec };
+}
+
+/** An annotation on an instance, with the UID of the last Operation that has restored its settings. */
+export const settingsRestoredByAnnotation = 'muster.dev/settings-restored-by';
+/** An annotation on an instance while that Operation runs, with the settings from before. */
+export const formerSettingsAnnotation = 'muster.dev/former-settings';
+
+/** Returns the owner of a disk that is being replaced, with the settings that this disk ran with. */
+export function withFormerSettings(owner: Instance | StorageVolume): Instance | StorageVolume {
+  const { [formerSettingsAnnotation]: settings, ...annotations } = owner.metadata.annotations ?? {};
+  if (settings === undefined || annotations[settingsRestoredByAnnotation] !== owner.status?.operation?.uid)
+    return owner;
+  const instance = { ...owner, metadata: { ...owner.metadata, annotations } } as Instance; // only an instance has settings
+  return withSnapshotSettings(instance, { spec: { settings } }) ?? owner;
 }
 
 /** For a list that must fit into one object or file: drops the settings of the oldest snapshots beyond `maxChars`. */

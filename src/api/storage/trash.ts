@@ -9,6 +9,8 @@ import { musterGroup } from '../meta.ts';
 export const trashFinalizer = `${musterGroup}/trash`;
 /** An annotation on a namespace or an InstanceSet that is being deleted, with the user who deleted it. */
 export const deletedByAnnotation = `${musterGroup}/deleted-by`;
+/** An annotation on an Operation of a BackupRestore: the `spec.group` of the item that the replaced disk becomes. */
+export const trashGroupAnnotation = `${musterGroup}/trash-group`;
 /** The reason of an item's Ready condition while its member erases the disk. */
 export const erasingReason = 'Erasing';
 export const defaultRetentionHours = 24;

@@ -43,11 +43,12 @@ export async function requestRestore(
   return running ?? clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
 }
 
-/** Prints the progress and uploads what the status asks for. Returns the finished restore. */
+/** Prints the progress and uploads what the status asks for. Returns the finished restore. `sources` has the content of each of `spec.items`. */
 export async function followRestore(
   connection: ClusterConnection,
   { metadata, spec }: BackupRestore,
   backup: OpenedBackup,
+  sources: readonly BackupItem[] = [],
 ): Promise<BackupRestore> {
   using stack = new DisposableStack();
   const { signal } = stack.adopt(new AbortController(), (one) => one.abort());
@@ -78,7 +79,7 @@ export async function followRestore(
       const result = state === 'Absent' && message ? 'is skipped' : results[state];
       if (state in results || systemClock.now() - Date.parse(since) > quietMs)
         print([nameSubject(item), result].join(' ').trim() + (message ? `: ${message}` : ''));
-      if (state === 'AwaitingUpload') send(item.uid, image);
+      if (state === 'AwaitingUpload') send(sources[index]?.uid, image);
     }
     if (isRestoreFinished(seen)) return seen;
     const { message = '' } = findCondition(seen.status, readyCondition) ?? {};

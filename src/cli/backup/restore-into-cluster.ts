@@ -6,11 +6,13 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupRestores, instances } from '../../api/generated/resources.ts';
 import { evaluateStartStopProgress } from '../../api/instance/instance-progress.ts';
+import type { BackupIndex } from '../../backup/backup-index.ts';
 import { splitBackupDirectory } from '../../backup/catalog.ts';
 import { listBackupsIncludingLocked, throwIfTamperingSuspected } from '../../backup/lock/locked-backups.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { findNameInBackup } from '../../restore/plan/match-backup-items.ts';
 import {
   describeRestoreSubject,
   hasRequestedObject,
@@ -22,6 +24,7 @@ import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { listInstancesOrVolumes } from '../shared/list-instances-or-volumes.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
 
 export interface RestoreIntoFlags extends BackupChoice {
@@ -73,14 +76,23 @@ export function selectObjectToRestore(
 export async function restoreIntoCluster(
   connection: ClusterConnection,
   place: string,
-  of: BackupRestoreOf,
+  wanted: BackupRestoreOf,
   flags: RestoreIntoFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   await requireFeatureLevel(connection, 'backupRestores', 'backup restore');
-  const backup = await openNewestWith(place, of, flags, signal);
+  const locate = await createLocator(connection, wanted, flags);
+  const backup = await openNewestWith(place, wanted, locate, flags, signal);
+  const of = locate(backup.index);
+  if (of === undefined)
+    throw new Error(`backup ${backup.label.id} does not contain ${describeRestoreSubject(wanted)}`);
   const { overwrite, keepVolumes, isolated } = flags;
-  const to = { name: flags.as, namespace: flags.targetProject, member: flags.target, pool: flags.storage };
+  const to = {
+    name: flags.as ?? (of.name === wanted.name ? undefined : wanted.name),
+    namespace: flags.targetProject,
+    member: flags.target,
+    pool: flags.storage,
+  };
   const spec = { backup: backup.label.id, of, to, overwrite, keepVolumes, isolated };
   const data = { contents: packContents(await readContents(backup, of, spec, signal)) };
   const restore = await requestRestore(connection, spec);
@@ -92,9 +104,9 @@ export async function restoreIntoCluster(
   ).catch(ignoreReasons('AlreadyExists'));
   const namespace = to.namespace ?? of.namespace;
   const { status } = await followRestore(connection, restore, backup);
+  for (const note of status?.notes ?? []) console.error(`Note: ${note}`);
   if (status?.phase !== 'Succeeded')
     throw new Error(`the restore failed: ${findCondition(status, 'Failed')?.message ?? ''}`);
-  for (const note of status.notes ?? []) console.error(`Note: ${note}`);
   for (const one of status.restored ?? [])
     console.log(`${describeRestoreSubject({ ...one, namespace })} restored from ${backup.label.id}`);
   if ((status.restored ?? []).length === 0) console.log('no instance or volume was missing');
@@ -102,9 +114,28 @@ export async function restoreIntoCluster(
     if (one.kind === 'Instance') await waitForStart({ ...connection, namespace }, one.name);
 }
 
+/** Returns the requested object under the name that it has in a backup, or undefined if the backup lacks it. */
+type Locator = (index: BackupIndex) => BackupRestoreOf | undefined;
+
+async function createLocator(
+  connection: ClusterConnection,
+  of: BackupRestoreOf,
+  { overwrite, as, targetProject = of.namespace }: RestoreIntoFlags,
+): Promise<Locator> {
+  const { kind, namespace, name = '' } = of;
+  if (kind === 'Namespace') return (index) => (hasRequestedObject(index, of) ? of : undefined);
+  const present = await listInstancesOrVolumes({ ...connection, namespace }, { kind, name });
+  const overwrites = overwrite === true && (as ?? name) === name && targetProject === namespace;
+  return ({ items }) => {
+    const former = findNameInBackup(items, of, present, overwrites);
+    return former === undefined ? undefined : { ...of, name: former };
+  };
+}
+
 async function openNewestWith(
   place: string,
   of: BackupRestoreOf,
+  locate: Locator,
   flags: BackupChoice,
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
@@ -130,9 +161,10 @@ async function openNewestWith(
       { environment, report: (line) => lines.push(line) },
       signal,
     );
-    if (!hasRequestedObject(backup.index, of)) continue;
+    const found = locate(backup.index);
+    if (found === undefined) continue;
     const torn = backup.index.items.filter(({ capture }) => findInconsistency(capture) !== undefined);
-    if (hasRequestedObject({ ...backup.index, items: torn, missing: [] }, of))
+    if (hasRequestedObject({ ...backup.index, items: torn, missing: [] }, found))
       throw new Error(
         `${describeRestoreSubject(of)} is torn in the newest backup, ${id}, so choose a backup with --id; ${advice}`,
       );

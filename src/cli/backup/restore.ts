@@ -1,9 +1,14 @@
 import { existsSync } from 'node:fs';
 import { restoreRejectedReason } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { backupSchedules } from '../../api/generated/resources.ts';
+import { backupSchedules, instances, members, storageVolumes } from '../../api/generated/resources.ts';
+import { describeUnusableDisk } from '../../api/storage/describe-unusable-disk.ts';
 import { openBackup } from '../../backup/open-backup.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { listAll } from '../../restore/client.ts';
+import { addressItems } from '../../restore/plan/match-backup-items.ts';
+import { describeDiskOfLostMember } from '../../restore/plan/plan-refill.ts';
+import type { InstanceOrVolume } from '../../restore/plan/restore-plan.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
@@ -55,30 +60,47 @@ async function restoreDisks(
   const all = ['Image', 'StorageVolume', 'Instance'].flatMap((kind) =>
     backup.index.items.filter((item) => item.kind === kind),
   );
+  const addressed = addressItems(all, await listDisks(connection));
   const states: string[] = [];
   do {
-    const part = all.slice(states.length, states.length + maxItems);
-    const items = part.map(({ kind, namespace, name, uid, digest, type }) => ({
-      kind,
-      namespace,
-      name,
-      uid,
-      digest,
-      type,
-    }));
+    const range = [states.length, states.length + maxItems] as const;
+    const items = addressed.slice(...range);
     const spec = { backup: backup.label.id, items, replace, newPools: [...flags.newPool] };
-    const { status } = await followRestore(connection, await requestRestore(connection, spec), backup);
+    const restore = await requestRestore(connection, spec);
+    const { status } = await followRestore(connection, restore, backup, all.slice(...range));
     const { reason, message = '' } = findCondition(status, 'Failed') ?? {};
     if (reason === restoreRejectedReason) throw new UsageError(message);
     if (status?.phase === 'Cancelled') throw new Error(`the restore was cancelled: ${message}`);
-    states.push(...part.map((_item, index) => status?.items?.[index]?.state ?? 'Failed'));
+    states.push(...items.map((_item, index) => status?.items?.[index]?.state ?? 'Failed'));
   } while (states.length < all.length);
   const count = (state: string): number => states.filter((one) => one === state).length;
   console.log(`${count('Restored')} restored, ${count('Unchanged')} unchanged`);
+  const failed = new Set(addressed.filter((_item, at) => states[at] === 'Failed').map(({ uid }) => uid));
+  const problems = await listUnusableDisks(connection, failed);
+  for (const problem of problems) console.error(problem);
   if (count('Failed') > 0) throw new Error(`${count('Failed')} not restored; run the same command to retry`);
   for (const { metadata, spec } of (await clusterApi.list(backupSchedules, {}, signal)).items)
     if (spec.suspend === true)
       console.error(`Backups are suspended until you run "muster backup resume ${metadata.name}"`);
+  if (problems.length > 0)
+    throw new Error(
+      `${problems.length} of the cluster's disks cannot be used; restore a missing one from another backup with --id, or delete its instance or volume`,
+    );
+}
+
+async function listDisks(connection: ClusterConnection): Promise<readonly InstanceOrVolume[]> {
+  return [...(await listAll(connection, storageVolumes)), ...(await listAll(connection, instances))];
+}
+
+/** The scope of this restore is every disk of the cluster, also one that the backup lacks. `reported` holds UIDs. */
+async function listUnusableDisks(
+  connection: ClusterConnection,
+  reported: ReadonlySet<string>,
+): Promise<readonly string[]> {
+  const all = await listAll(connection, members);
+  return (await listDisks(connection))
+    .filter(({ metadata }) => !reported.has(metadata.uid ?? '') && metadata.deletionTimestamp === undefined)
+    .flatMap((one) => describeDiskOfLostMember(one, all) ?? describeUnusableDisk(one) ?? []);
 }
 
 function parseReplacement(word: string): readonly [string, string] {

@@ -2,10 +2,12 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceRestore } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { VolumeLink } from '../../api/storage/volume-links.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { readOnce } from '../../base/read-once.ts';
 import { createRecordStore } from '../record-store.ts';
+import type { Fit } from '../storage/check-fit.ts';
 import { ownerOfVolume, volumeName } from './names.ts';
 
 /** This host's record of an instance: what was created for it, and what is needed to restore its object. */
@@ -37,6 +39,10 @@ export interface DiskRecord {
   readonly rebuilt?: string | undefined;
   /** The disk's source, set from the disk's creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
   readonly newFrom?: 'copy' | 'image' | undefined;
+  /** The volumes that the disk was last used with. */
+  readonly volumes?: readonly VolumeLink[] | undefined;
+  /** See `checkFit`. Absent until the disk has been measured. */
+  readonly fit?: Fit | undefined;
   readonly joined?: LiveMigratedDisks | undefined;
 }
 

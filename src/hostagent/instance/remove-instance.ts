@@ -99,7 +99,11 @@ async function moveToTrash(
   // The record may be unreadable, or may not have been written on this host yet.
   const pool = disk?.pool ?? (await disks.locate(volume, signal));
   if (pool !== undefined)
-    await trash.keepDeleted(stored, { pool, volume, sizeBytes: disk?.sizeBytes }, signal);
+    await trash.keepDeleted(
+      stored,
+      { pool, volume, sizeBytes: disk?.sizeBytes, links: { volumes: disk?.volumes } },
+      signal,
+    );
   return undefined;
 }
 

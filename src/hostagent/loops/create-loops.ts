@@ -44,6 +44,7 @@ import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
 import { createWireGuardLoop, hasEncryptionChanged } from './wireguard-loop.ts';
 import { createZoneLoop } from './zone-loop.ts';
+import { readSpaceOf } from '../storage/space-reader.ts';
 
 /** Creates a queue for each kind of resource on this host, with the key stream that feeds it. */
 export function createLoops(
@@ -67,6 +68,7 @@ export function createLoops(
     isInTrash: (volume, pool): boolean => trash.has(volume, pool),
     allowsRawDisks: () => hasFeature(informers.clusters.get(clusterName)?.status, 'rawDisks'),
     reclaim: (...need): Promise<boolean> => ofTrash.space.reclaim(...need),
+    readSpace: (path) => readSpaceOf(host.commands, given.clock, path),
     drivers: host.storage,
     ids: host.ids,
     records: poolRecords,

@@ -18,7 +18,7 @@ const answerMs = 10_000;
 const silenceMs = 5 * 60_000;
 
 /** Runs one process per pool, so that a hung disk does not affect the figures of other pools. */
-export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSpace {
+export function createSpaceReader(commands: CommandRunner, clock: Clock, waitMs = timeoutMs): ReadSpace {
   /** The pools that are being queried, or have failed to respond. */
   const notBeforeMs = new Map<string, number>();
 
@@ -36,7 +36,7 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
   }
 
   return async (roots) => {
-    using deadline = createDeadline(clock, timeoutMs, 'measuring the disks');
+    using deadline = createDeadline(clock, waitMs, 'measuring the disks');
     // Skip volumes with a raw disk: the file system at their path does not hold the disk's data.
     const devices = await Promise.all(roots.map(findRawDevice));
     const measurable = roots.filter((_, at) => devices[at] === undefined);
@@ -46,6 +46,15 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
     );
     return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : [])));
   };
+}
+
+/** Measures one disk for a decision, so it waits for the answer, and for no other query of its pool. */
+export async function readSpaceOf(
+  commands: CommandRunner,
+  clock: Clock,
+  root: string,
+): Promise<DiskSpace | undefined> {
+  return (await createSpaceReader(commands, clock, answerMs)([root])).get(root);
 }
 
 function parseSpace(line: string): DiskSpace {

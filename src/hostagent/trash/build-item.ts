@@ -9,6 +9,7 @@ import { buildTargetReference } from '../../api/operation.ts';
 import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { trimOldestSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { trashFinalizer, neverExpires } from '../../api/storage/trash.ts';
+import type { ItemLinks } from '../../api/storage/volume-links.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { uidOf } from '../agent-tools.ts';
 
@@ -19,6 +20,7 @@ export interface Erasure extends Pick<
   'disk' | 'erasedBy' | 'group' | 'member' | 'pool' | 'reason' | 'sizeBytes'
 > {
   readonly snapshots: readonly Snapshot[];
+  readonly links?: ItemLinks | undefined;
   readonly nowMs: number;
   readonly retentionHours: number;
 }
@@ -29,12 +31,10 @@ const maxSettingsChars = 256 * 1_024;
 /** Builds the TrashItem for a disk. Its name derives from the disk, so that a retry finds the item of the first attempt. */
 export function buildItem(
   owner: DiskOwner,
-  { snapshots, nowMs, retentionHours, ...erasure }: Erasure,
+  { snapshots, links, nowMs, retentionHours, ...erasure }: Erasure,
 ): TrashItem {
-  const { name, namespace = 'default' } = owner.metadata;
+  const { namespace = 'default' } = owner.metadata;
   const { apiVersion, kind } = trashItems;
-  // Several members can have a disk of one name, of which all but one are strays.
-  const id = erasure.reason === 'Stray' ? sha256Hex(`${erasure.disk} ${erasure.member ?? ''}`) : erasure.disk;
   // The timestamp has milliseconds, because it decides which of two items is the newest.
   const erasedAt = new Date(nowMs).toISOString();
   return {
@@ -42,7 +42,7 @@ export function buildItem(
     kind,
     metadata: {
       namespace,
-      name: `${name.slice(0, 100).replace(/[.-]+$/, '')}-${id.slice(-8)}`,
+      name: nameItem(owner, erasure),
       finalizers: [trashFinalizer],
     },
     spec: {
@@ -53,13 +53,23 @@ export function buildItem(
       inUseSince: owner.status?.diskSince ?? owner.metadata.creationTimestamp,
       expiresAt:
         erasure.reason === 'Stray' ? neverExpires : formatTimestamp(nowMs + retentionHours * 3_600_000),
-      manifest: JSON.stringify(describeOwner(owner)),
+      // The links are in the manifest, because members of every release store that unchanged.
+      manifest: JSON.stringify({ ...describeOwner(owner), links }),
       snapshots: trimOldestSnapshotSettings(
         snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
         maxSettingsChars,
       ),
     },
   };
+}
+
+export function nameItem(
+  { metadata: { name } }: DiskOwner,
+  { disk, member, reason }: Pick<Erasure, 'disk' | 'member' | 'reason'>,
+): string {
+  // Several members can have a disk of one name, of which all but one are strays.
+  const id = reason === 'Stray' ? sha256Hex(`${disk} ${member ?? ''}`) : disk;
+  return `${name.slice(0, 100).replace(/[.-]+$/, '')}-${id.slice(-8)}`;
 }
 
 /** Returns the fields of the disk's owner that a restore reads. */

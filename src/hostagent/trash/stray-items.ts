@@ -43,7 +43,10 @@ export class StrayItems {
     this.#deps = deps;
   }
 
-  add(item: TrashItem, owner: DiskOwner): Promise<void> {
+  add({ apiVersion, kind, metadata, spec }: TrashItem, owner: DiskOwner): Promise<void> {
+    // Only what is needed to create the item again.
+    const { name, namespace = '', finalizers = [] } = metadata;
+    const item = { apiVersion, kind, metadata: { name, namespace, finalizers }, spec };
     const reason = [nameDiskOf(owner), owner.metadata.uid].includes(item.spec.disk)
       ? 'Unknown'
       : 'PlacedElsewhere';

@@ -1,5 +1,6 @@
 import type { InstanceStatusSwap } from '../../api/generated/instance.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
+import type { ItemLinks } from '../../api/storage/volume-links.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { DiskOwner } from './build-item.ts';
@@ -16,15 +17,20 @@ export const swappingDiskMessage = 'swapping its disk with the trash';
 
 /**
  * Carries out `status.swap` for a disk that is not in use, and returns its phase. The pool alone shows how far that has come, so
- * any member can resume it after a crash. `sizeBytes` is the limit of the former disk.
+ * any member can resume it after a crash. `sizeBytes` and `links` are those of the former disk.
  */
 export async function swapDisk(
   { disks, memberName, trash }: SwapDeps,
   {
     owner,
     swap,
-    sizeBytes,
-  }: { readonly owner: DiskOwner; readonly swap: InstanceStatusSwap; readonly sizeBytes: number | undefined },
+    ...former
+  }: {
+    readonly owner: DiskOwner;
+    readonly swap: InstanceStatusSwap;
+    readonly sizeBytes: number | undefined;
+    readonly links?: ItemLinks;
+  },
   signal: AbortSignal,
 ): Promise<InstanceStatusSwap['phase']> {
   const { id, disk, pool, member = memberName } = swap;
@@ -45,7 +51,7 @@ export async function swapDisk(
     leavesSnapshots: true,
   } as const;
   if (
-    await trash.keepDisplaced(withReplacedDiskStatus(owner, swap), { pool, volume, sizeBytes }, how, signal)
+    await trash.keepDisplaced(withReplacedDiskStatus(owner, swap), { pool, volume, ...former }, how, signal)
   )
     await renameFromTrash(disks, { pool, volume: disk, to: volume }, () => undefined, signal);
   return 'Requested';

@@ -8,13 +8,16 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { clusterName } from '../../api/names.ts';
+import { withFormerSettings } from '../../api/storage/snapshot-settings.ts';
 import { findSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import {
   deletedByAnnotation,
   readRetentionHours,
   defaultRetentionHours,
   isStrayItem,
+  trashGroupAnnotation,
 } from '../../api/storage/trash.ts';
+import type { ItemLinks } from '../../api/storage/volume-links.ts';
 import { nowUpperBound } from '../../base/clock.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
@@ -22,7 +25,7 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { ownerOfVolume, volumeName } from '../instance/names.ts';
 import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
-import { createItem } from './create-item.ts';
+import { createItem, findItemOfDisk } from './create-item.ts';
 import type { StrayItems } from './stray-items.ts';
 
 export interface TrashDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events' | 'memberName'> {
@@ -39,6 +42,7 @@ interface Place {
   readonly pool: string;
   readonly volume: string;
   readonly sizeBytes: number | undefined;
+  readonly links?: ItemLinks | undefined;
 }
 
 /** The arguments with which a storage step and its job put the content that they replace into the trash. */
@@ -181,9 +185,10 @@ export class Trash {
       const name = status?.operation?.name;
       const operation =
         name === undefined ? undefined : await clusterApi.get(operations, { ...metadata, name }, signal);
-      const group = operation?.metadata.annotations?.[restoredByAnnotation]?.slice(0, 64);
+      const { annotations = {} } = operation?.metadata ?? {};
+      const group = (annotations[trashGroupAnnotation] ?? annotations[restoredByAnnotation])?.slice(0, 64);
       const cause = { reason, group, erasedBy: operation?.status?.requester?.name, snapshots: [] };
-      await this.#create(owner, { ...place, volume }, cause, signal);
+      await this.#create(withFormerSettings(owner), { ...place, volume }, cause, signal);
     };
     return { keepAs: volume, record };
   }
@@ -224,17 +229,22 @@ export class Trash {
 
   async #create(
     owner: DiskOwner,
-    { pool, volume: disk, sizeBytes }: Place,
+    { pool, volume: disk, sizeBytes, links }: Place,
     cause: Pick<Erasure, 'erasedBy' | 'group' | 'reason' | 'snapshots'>,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, clusterApi, disks, events, memberName } = this.#deps;
     const member = (await disks.isShared(pool)) ? undefined : memberName;
     const times = { nowMs: nowUpperBound(clock), retentionHours: this.#readHours() || defaultRetentionHours };
-    const item = buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes });
     this.#expect(disk);
-    await createItem(clusterApi, item, signal);
+    const isLeftBehind = ['Healed', 'Stray', 'Swapped'].includes(cause.reason);
+    const earlier = isLeftBehind
+      ? await findItemOfDisk(clusterApi, owner, { disk, member }, signal)
+      : undefined;
+    const item = earlier ?? buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes, links });
+    if (earlier === undefined) await createItem(clusterApi, item, signal);
     if (isStrayItem(item)) await this.#deps.strayItems.add(item, owner);
+    if (earlier !== undefined) return;
     const until = isStrayItem(item) ? `as the stray ${item.metadata.name}` : `until ${item.spec.expiresAt}`;
     events.record(owner, 'Normal', 'MovedToTrash', `its disk is in the trash ${until}`);
   }

@@ -45,7 +45,7 @@ export function trashStrayVolume(
   const owner = { ...known, status: { ...known.status, member: memberName } };
   return trash.keepDisplaced(
     swap ? withReplacedDiskStatus(owner, swap) : owner,
-    { pool, volume: id, sizeBytes },
+    { pool, volume: id, sizeBytes, links: { leftBehind: { disk: id, epoch } } },
     how,
     signal,
   );

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { startsWithEmptyDisk } from '../../api/instance/adoption.ts';
 import { describeAwaitedBackup } from '../../api/cluster/backup.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
@@ -26,6 +27,7 @@ import { takeOverVolume } from './take-over-volume.ts';
 import type { VolumeCopies } from './volume-copies.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
+import { checkFit, reportFit } from '../storage/check-fit.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
 import { describeRawDisk } from '../storage/raw/raw-device.ts';
 import { contentSizeOf, diskBytesOf, sizeVolume, volumeShapeOf } from './size-volume.ts';
@@ -63,6 +65,7 @@ export interface VolumeAgentDeps
     | 'isShared'
     | 'limit'
     | 'listSnapshots'
+    | 'readSpace'
     | 'remove'
     | 'takeOver'
   >;
@@ -169,7 +172,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
     return { recheckMs: restoreRecheckMs };
   }
   if (path !== undefined) {
-    const ensured = await ensureRecord(deps, stored, record, signal);
+    const ensured = await ensureRecord(deps, stored, { known: record, path }, signal);
     await report(
       deps,
       stored,
@@ -183,7 +186,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
         recovery: undefined,
         healed: stored.status?.healed && { ...stored.status.healed, promoted: true },
       },
-      record ?? ensured,
+      { ...(record ?? ensured), fit: ensured.fit },
     );
     return { recheckMs: resyncMs };
   }
@@ -221,7 +224,7 @@ function describeDeletion({ status }: StorageVolume): string {
 async function ensureRecord(
   deps: VolumeAgentDeps,
   stored: StorageVolume,
-  known: VolumeRecord | undefined,
+  { known, path }: { readonly known: VolumeRecord | undefined; readonly path: string },
   signal: AbortSignal,
 ): Promise<VolumeRecord> {
   const { spec, status } = stored;
@@ -230,10 +233,13 @@ async function ensureRecord(
   const id = volumeIdOf(stored);
   const sizeBytes = spec.size === undefined ? undefined : parseBytes(spec.size);
   if (before.sizeBytes !== sizeBytes) await sizeVolume(deps.disks, pool, id, stored, signal);
+  const isNews = !isMade || before.sizeBytes !== sizeBytes;
+  const limitBytes = diskBytesOf(spec) === undefined ? sizeBytes : undefined;
   const record = {
     pool,
     isMade: true,
     sizeBytes,
+    fit: await checkFit(deps.disks, path, limitBytes, isNews ? undefined : known?.fit),
     createdAt: stored.metadata.creationTimestamp,
     contentType: spec.contentType,
     // Until a restore Operation is reported as done, only this record shows that the restore has happened.
@@ -241,9 +247,9 @@ async function ensureRecord(
       findDiskReplacingOperation(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };
-  const isNews = !isMade || before.sizeBytes !== sizeBytes;
   if (
     isNews ||
+    !isDeepStrictEqual(known?.fit, record.fit) ||
     before.arrivesWith !== undefined ||
     before.epoch !== record.epoch ||
     before.createdAt === undefined
@@ -351,6 +357,7 @@ async function report(
   reportDiskReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
   recordDiskReplacementTime(stored, status, clock.now());
   setAgentCondition(draft, status, readyCondition, ready, clock.now());
+  if (record !== undefined) reportFit(deps, draft, record.fit);
   await commitDraft(deps, resource, stored, draft, signal);
   if (
     ['Failed', 'Gone'].includes(ready.reason) &&

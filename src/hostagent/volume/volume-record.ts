@@ -1,4 +1,5 @@
 import type { StorageVolumeRestore, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
+import type { Fit } from '../storage/check-fit.ts';
 
 /** This host's record of a volume. */
 export interface VolumeRecord {
@@ -21,6 +22,8 @@ export interface VolumeRecord {
   readonly contentType?: StorageVolumeSpec['contentType'];
   /** The last limit applied. Cleared by a restore, because the snapshot may have had another. */
   readonly sizeBytes?: number | undefined;
+  /** See `checkFit`. Absent until the volume has been measured. */
+  readonly fit?: Fit | undefined;
   /** The value of `spec.restore` that was last applied, or that was present at creation. */
   readonly restored?: StorageVolumeRestore | undefined;
 }

@@ -1,41 +1,26 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
-import { wantsRunning, wantsFrozen } from '../../api/defaults.ts';
-import type { InstanceSet } from '../../api/generated/instance-set.ts';
-import type { Instance } from '../../api/generated/instance.ts';
-import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import { hasCompleted } from '../../api/instance/dependencies.ts';
-import { buildReplica, findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
-import { isServing } from '../../api/instance/is-ready.ts';
-import { instanceSetLabel, restartedAnnotation, templateHashLabel } from '../../api/instance/set-marks.ts';
-import { buildRunPatch } from '../../api/instance/run-patch.ts';
-import { shouldRun } from '../../api/instance/should-run.ts';
+import { images } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { buildTargetReference } from '../../api/operation.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { isSharing } from '../../api/sharing.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { read, dryRunCreate, waitUntil } from '../client.ts';
+import { read, dryRunCreate } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { comesWithNamespace } from '../plan/plan-restore.ts';
 import type { RestorePlan } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, ignoreCancellation, patch, type RestoreJob } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, type RestoreJob } from '../restore-job.ts';
 import type { RestoreSource } from '../sources/source.ts';
-import { consumeItem } from '../sources/trash-items.ts';
-import { releaseClaims } from './claim-instances.ts';
 import { createDisk } from './create-disks.ts';
 import { evictTrashForSpace } from './evict-trash-for-space.ts';
-import {
-  nameRollbackSnapshot,
-  overwriteDisks,
-  replaceSpec,
-  readAffectedInstances,
-} from './overwrite-disks.ts';
+import { finishPlan } from './finish-plan.ts';
+import { nameRollbackSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
 import { supplyImage } from './stage-disk.ts';
-import { finishSwaps, isSwapped, prepareSwaps } from './swap-disks.ts';
+import { savePlan } from './saved-plan.ts';
+import { isSwapped, prepareSwaps } from './swap-disks.ts';
 
 const maxNotes = 100;
-const startupMs = 10 * 60_000;
 
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
 export async function dryRunPlan(job: RestoreJob, plan: RestorePlan): Promise<void> {
@@ -75,6 +60,7 @@ export async function applyPlan(job: RestoreJob, source: RestoreSource, plan: Re
   for (const object of plan.last) await createDependency(job, object);
   for (const { object, specAfterwards } of plan.images)
     await patch(job.user, images, object, { spec: specAfterwards });
+  await savePlan(job, plan);
   // From here on, neither a failure nor a cancellation is undone, because an undo would destroy what the instances
   // write.
   await job.report(swaps ? 'swapping the disks' : 'starting', {
@@ -82,35 +68,7 @@ export async function applyPlan(job: RestoreJob, source: RestoreSource, plan: Re
     committed: true,
     ...(swaps && { restored: swaps }),
   });
-  const committed = ignoreCancellation(job);
-  await finishSwaps(committed, swaps ?? []);
-  // The spec follows the disk, so that the item of the former disk has the former spec.
-  for (const planned of plan.instances.filter(isSwapped)) await replaceSpec(committed, planned, false);
-  for (const { existing, trashItem } of disks)
-    if (trashItem && !existing) await consumeItem(committed, trashItem);
-  for (const { object, original, staged } of plan.instances)
-    if (staged === undefined) await release(committed, object, original);
-  await releaseClaims(committed);
-  if (job.restore.spec.trashItem !== undefined) await awaitServing(job, plan);
-  const count = (length: number, { kind }: { readonly kind: string }): string =>
-    `${length} ${kind}${length === 1 ? '' : 's'}`;
-  return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;
-}
-
-/** An undo has succeeded only when the service is back. */
-async function awaitServing(job: RestoreJob, plan: RestorePlan): Promise<void> {
-  const names = [
-    ...plan.instances.map(({ object }) => object),
-    ...(await readAffectedInstances(job, plan)),
-  ].map(({ metadata }) => metadata.name);
-  const isBack = (seen: Instance): boolean =>
-    isServing(seen) || !shouldRun(seen) || wantsFrozen(seen.spec) || hasCompleted(seen);
-  for (const name of new Set(names)) {
-    const instance = await read(job.own, instances, name);
-    if (instance === undefined || isBack(instance)) continue;
-    await job.report(`waiting until ${name} serves`);
-    await job.whileIdle(() => waitUntil(job.own, instances, instance, isBack, startupMs));
-  }
+  return finishPlan(job, plan, swaps ?? []);
 }
 
 async function createDependency(job: RestoreJob, object: KubernetesObject): Promise<void> {
@@ -122,36 +80,4 @@ async function createDependency(job: RestoreJob, object: KubernetesObject): Prom
   const specOf = (one: KubernetesObject | undefined): unknown => (one && 'spec' in one ? one.spec : {});
   const spec = mergeDiff(specOf(await read(job.own, resource, object.metadata.name)), specOf(object));
   await patch(job.user, resource, object, { metadata: object.metadata, spec });
-}
-
-/** Starts the instance if it was running, and returns a replica to its set. */
-async function release(job: RestoreJob, { metadata, spec }: Instance, original: Instance): Promise<void> {
-  const current = await read(job.own, instances, metadata.name);
-  if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
-  if (wantsRunning(spec)) {
-    // `spec.running` is set to its value in the backup, where it is usually absent.
-    const start: { readonly spec?: object } = buildRunPatch(current, true);
-    await patch(job.user, instances, current, {
-      ...start,
-      spec: { ...start.spec, running: spec.running ?? null },
-    });
-  }
-  const setName =
-    job.restore.spec.isolated === true ? undefined : original.metadata.labels?.[instanceSetLabel];
-  if (setName === undefined || findOwningSet(current) !== undefined) return;
-  const marks = markAsReplica(await read(job.own, instanceSets, setName), metadata.name, original);
-  if (marks !== undefined) await patch(job.user, instances, current, { metadata: marks });
-}
-
-/** Returns the metadata that makes the instance a replica now, or once a set with that many replicas adopts it. */
-function markAsReplica(set: InstanceSet | undefined, name: string, original: Instance): object | undefined {
-  // The replica gets the set's current template hash, because the set would otherwise replace the restored disk at once.
-  const replica = set === undefined ? original : buildReplica(set, name);
-  if (set !== undefined && hasReplica(set, name)) return replica.metadata;
-  if (name !== original.metadata.name) return undefined;
-  const { labels = {}, annotations = {} } = replica.metadata;
-  return {
-    labels: { [instanceSetLabel]: labels[instanceSetLabel], [templateHashLabel]: labels[templateHashLabel] },
-    annotations: { [restartedAnnotation]: annotations[restartedAnnotation] },
-  };
 }

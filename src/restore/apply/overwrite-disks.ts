@@ -14,6 +14,7 @@ import { buildOperation, buildTargetReference, type OperationRequest } from '../
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
+import { trashGroupAnnotation } from '../../api/storage/trash.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
@@ -175,7 +176,7 @@ export async function revertDisk(job: RestoreJob, { kind, name, former }: Entry)
     // A pool with a fault reports the snapshot as not ready. The undo must fail then, because the snapshot is the
     // only copy of the former disk.
     await waitUntil(own, snapshots, snapshot, isReady);
-    await restoreSnapshot(job, own, settled, former.snapshot);
+    await restoreSnapshot(job, own, settled, former.snapshot, { isUndo: true });
   }
   const spec = parseJson(snapshot.metadata.annotations?.[formerSpecAnnotation] ?? '');
   if (isInstance(settled) && isJsonObject(spec))
@@ -208,9 +209,19 @@ export async function restoreSnapshot(
   client: Client,
   subject: InstanceOrVolume,
   snapshot: string,
-  options: Pick<OperationRequest, 'withSettings' | 'withVolumes'> = {},
+  {
+    isUndo = false,
+    ...options
+  }: Pick<OperationRequest, 'withSettings' | 'withVolumes'> & { readonly isUndo?: boolean } = {},
 ): Promise<void> {
-  const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, namespace: client.namespace };
+  const {
+    metadata: { uid = '' },
+    status: { attempts = 1 } = {},
+  } = job.restore;
+  // An undo and each further attempt replace the same disks again, and their items must not be mixed.
+  const annotations = { [trashGroupAnnotation]: `${uid}-${attempts}${isUndo ? '-undo' : ''}` };
+  const name = `restore-${randomBytes(4).toString('hex')}`;
+  const metadata = { name, namespace: client.namespace, annotations };
   const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot, ...options }), metadata };
   const operation = await createWithRestoreMarker(job, operations, wanted, client);
   const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);

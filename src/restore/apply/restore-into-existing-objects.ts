@@ -7,7 +7,7 @@ import type {
   BackupRestoreStatusItem as Entry,
 } from '../../api/generated/backup-restore.ts';
 import type { Image } from '../../api/generated/image.ts';
-import { images, members } from '../../api/generated/resources.ts';
+import { images, instances, members, storageVolumes } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -17,7 +17,7 @@ import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { listAll, read, waitFor } from '../client.ts';
 import { findResource } from '../kinds.ts';
-import { isOnlineOrEvacuated, planBackupOfferToMember } from '../plan/plan-refill.ts';
+import { isOnlineOrEvacuated, planBackupOfferToMember, selectRefillScope } from '../plan/plan-refill.ts';
 import type { InstanceOrVolume } from '../plan/restore-plan.ts';
 import { createWithRestoreMarker, patch, patchIfUnchanged, type RestoreJob } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
@@ -30,6 +30,7 @@ import {
   uploadFailed,
   type DiskProgressCallback,
 } from './deliver-disk.ts';
+import { requireUsableDisks } from './require-usable-disks.ts';
 
 /** The number of images that a member imports at once for one namespace: a third upload would wait, and be dropped. */
 const atOnce = 2;
@@ -82,6 +83,8 @@ export async function restoreIntoExistingObjects(job: RestoreJob): Promise<strin
   await job.report('finishing', describeItems(job, entries));
   const lacking = items.length - entries.filter(({ state }) => state !== 'Failed').length;
   if (lacking > 0) throw new Error(`${lacking} not restored; status.items has the causes`);
+  const disks = [...(await listAll(job.own, storageVolumes)), ...(await listAll(job.own, instances))];
+  requireUsableDisks(selectRefillScope(items, disks));
   return 'no item lacks its data';
 }
 

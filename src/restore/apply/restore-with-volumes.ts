@@ -12,12 +12,13 @@ import { buildOperation, buildTargetReference } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { findSource, describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { isReady, read, dryRunCreate, waitUntil } from '../client.ts';
-import { findObject } from '../kinds.ts';
+import { findObject, findResource } from '../kinds.ts';
 import { listVolumeNames } from '../plan/adapt-spec.ts';
 import { type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
 import { type RestoreJob, ignoreCancellation, listExistingObjects, remove, reread } from '../restore-job.ts';
 import { claimInstance, keepStopped, releaseClaims, requireKeptStopped } from './claim-instances.ts';
 import { takeRollbackSnapshot, nameRollbackSnapshot, restoreSnapshot } from './overwrite-disks.ts';
+import { requireUsableDisks } from './require-usable-disks.ts';
 
 interface Part {
   readonly subject: InstanceOrVolume;
@@ -98,6 +99,8 @@ export async function restoreWithVolumes(job: RestoreJob, plan: SnapshotPlan): P
   const committed = ignoreCancellation(job);
   await releaseClaims(committed);
   for (const snapshot of former) await remove(committed.own, snapshots, snapshot);
+  const scope = parts.map(({ subject }) => reread(committed.own, findResource(subject), subject));
+  requireUsableDisks(await Promise.all(scope));
   return `restored ${parts.length} disks`;
 }
 

@@ -56,8 +56,8 @@ export async function prepareSwaps(job: RestoreJob, plan: RestorePlan): Promise<
   }));
 }
 
-/** Has the members swap the disks, and then gives each object the snapshots of its item. Can be repeated. */
-export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): Promise<void> {
+/** Has the members swap the disks, and then gives each object the snapshots of its item. Can be repeated. Returns the problems. */
+export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): Promise<readonly string[]> {
   const swaps: Swap[] = [];
   for (const { kind, name, swap } of entries) {
     const subject = swap && (await read(job.own, findResource<InstanceOrVolume>({ kind }), name));
@@ -71,10 +71,9 @@ export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): P
   const failed: string[] = [];
   for (const swap of swaps) if (!(await finishSwap(job, swap))) failed.push(swap.subject.metadata.name);
   for (const { subject } of swaps) await awaitSnapshots(job, subject);
-  if (failed.length > 0)
-    throw new Error(
-      `${failed.join(', ')} lost its member or was deleted during the swap; its item stays in the trash`,
-    );
+  return failed.map(
+    (name) => `${name} lost its member or was deleted during the swap, and its item stays in the trash`,
+  );
 }
 
 function nameSwap({ restore }: RestoreJob): string {

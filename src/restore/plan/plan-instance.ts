@@ -46,13 +46,23 @@ interface Setting {
   readonly volumes: VolumePlanner;
 }
 
+/** In the restore of a namespace, an instance that was renamed since is still the same one. */
+export function nameRestoredInstance(
+  { namespace, present, request }: RestorePlanFacts,
+  { metadata }: Instance,
+): string {
+  const isInPlace = request.of.kind === 'Namespace' && namespace === metadata.namespace;
+  const living = isInPlace ? findByIdentity(selectKind(present, instances), identityOf(metadata)) : undefined;
+  return request.to?.name ?? living?.metadata.name ?? metadata.name;
+}
+
 /** Plans one instance and its volumes. */
 export function planInstance(
   { facts, available, volumes }: Setting,
   original: Instance,
 ): PlannedDisk<Instance> & Pick<AdaptedSpec, 'notes'> {
   const { to = {} } = facts.request;
-  const name = to.name ?? original.metadata.name;
+  const name = nameRestoredInstance(facts, original);
   const existing = findObject(facts.present, instances, name);
   // Reject an instance that is being renamed. Its new name would otherwise be reported as a second instance that uses
   // its volumes.

@@ -3,11 +3,17 @@
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { withoutWitnesses, isWitness } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
-import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import type {
+  BackupRestore,
+  BackupRestoreItem,
+  BackupRestoreSpec,
+} from '../../api/generated/backup-restore.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members, storagePools } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
+import { identityOf } from '../../api/identity.ts';
+import { describeMissingDisk } from '../../api/storage/describe-unusable-disk.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { findObject } from '../kinds.ts';
 import { isInstance, type RestorePlanFacts, type InstanceOrVolume } from './restore-plan.ts';
@@ -60,6 +66,17 @@ function isLost(all: readonly Member[], name: string): boolean {
   return member?.status?.id === undefined || isMemberOffline(member) || isWitness(member);
 }
 
+/** A member that was removed, or has not joined since the cluster was restored, cannot report that a disk is missing. */
+export function describeDiskOfLostMember(disk: InstanceOrVolume, all: readonly Member[]): string | undefined {
+  const { member } = disk.status ?? {};
+  const hasLocalDisk = isInstance(disk)
+    ? disk.status?.imageDigest !== undefined && disk.status.sharedPool === undefined
+    : disk.status?.path !== undefined && disk.status.scope !== 'Cluster';
+  if (member === undefined || !hasLocalDisk || findObject(all, members, member)?.status?.id !== undefined)
+    return undefined;
+  return `${describeMissingDisk(disk)}, which was on the lost member ${member}`;
+}
+
 /** Whether the member can take disks. Unlike `isOnline`, this includes an evacuated member. */
 export function isOnlineOrEvacuated(all: readonly Member[], name: string): boolean {
   const { status } = findObject(withoutWitnesses(all), members, name) ?? {};
@@ -84,6 +101,19 @@ export function findConflicts(
     older: rivals.find((one) => rank(one) < rank(restore)),
     newer: rivals.find((one) => rank(one) > rank(restore) && one.status?.phase !== undefined),
   };
+}
+
+/** Returns the objects that the items stand for, or that have taken their place by a rename or under their name. */
+export function selectRefillScope(
+  items: readonly BackupRestoreItem[],
+  disks: readonly InstanceOrVolume[],
+): readonly InstanceOrVolume[] {
+  const keys = new Set(
+    items.flatMap(({ kind, namespace, name, uid }) => [name, uid].map((id) => `${kind}/${namespace}/${id}`)),
+  );
+  return disks.filter(({ kind, metadata }) =>
+    [metadata.name, identityOf(metadata)].some((id) => keys.has(`${kind}/${metadata.namespace ?? ''}/${id}`)),
+  );
 }
 
 /** Returns the changes that offer the backup to the disk's member, or to the member that replaces it. */

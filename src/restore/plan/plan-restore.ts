@@ -11,6 +11,7 @@ import {
   storageVolumes,
   instanceSets,
 } from '../../api/generated/resources.ts';
+import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { keepTemplateHashes } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -19,7 +20,7 @@ import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { findObject, kindsAfterDisks, kindsBeforeDisks, selectKind } from '../kinds.ts';
 import { describeRestoreSubject, type Item } from '../sources/read-contents.ts';
 import { selectRestoredMetadata, buildRestoredObject } from './restored-metadata.ts';
-import { planInstance } from './plan-instance.ts';
+import { nameRestoredInstance, planInstance } from './plan-instance.ts';
 import { VolumePlanner } from './plan-volumes.ts';
 import {
   findItem,
@@ -36,12 +37,9 @@ export function planRestore(facts: RestorePlanFacts): RestorePlan {
   checkRequest(facts);
   const { request, contents, present } = facts;
   const { of } = request;
-  const { originals, notes } = selectInstances(facts);
+  const { originals, notes, ...scope } = selectInstances(facts);
   const first = selectDependencies(facts, originals);
-  const volumes = new VolumePlanner(
-    facts,
-    new Set(originals.map(({ metadata }) => request.to?.name ?? metadata.name)),
-  );
+  const volumes = new VolumePlanner(facts, new Set(originals.map((one) => nameRestoredInstance(facts, one))));
   const setting = { facts, available: [...first, ...present], volumes };
   const planned = originals.map((original) => planInstance(setting, original));
   for (const volume of selectKind(contents.objects, storageVolumes)) {
@@ -65,6 +63,11 @@ export function planRestore(facts: RestorePlanFacts): RestorePlan {
     first,
     ...withImages,
     volumes: volumes.planned,
+    leftAlone: [
+      ...scope.leftAlone,
+      ...volumes.leftAlone.map((name) => ({ kind: 'StorageVolume', name }) as const),
+    ],
+    missing: [...scope.missing, ...listMissingVolumes(facts, volumes)],
     last: adapted.map(({ object }) => object),
     notes: [...notes, ...volumes.notes, ...[...planned, ...adapted].flatMap((one) => one.notes)],
   };
@@ -122,24 +125,53 @@ function checkRequest(facts: RestorePlanFacts): void {
   if (problem !== undefined) throw new Error(problem);
 }
 
-function selectInstances(facts: RestorePlanFacts): {
-  readonly originals: readonly Instance[];
-  readonly notes: readonly string[];
-} {
-  const { of, to, overwrite = false } = facts.request;
+function selectInstances(facts: RestorePlanFacts) {
+  const { of, overwrite = false } = facts.request;
   const notes: string[] = [];
-  const originals = selectKind(facts.contents.objects, instances).filter((one) => {
-    const name = to?.name ?? one.metadata.name;
-    const isTaken = !overwrite && findObject(facts.present, instances, name) !== undefined;
-    if (isTaken && of.kind === 'Instance')
+  const leftAlone: SnapshotOf[] = [];
+  const missing: string[] = [];
+  const all = selectKind(facts.contents.objects, instances);
+  const originals = all.filter((one) => {
+    const name = nameRestoredInstance(facts, one);
+    const exists = findObject(facts.present, instances, name) !== undefined;
+    // Its name belongs to another instance of the backup by now.
+    const isDisplaced =
+      name === one.metadata.name &&
+      all.some((other) => other !== one && nameRestoredInstance(facts, other) === name);
+    if (exists && !overwrite && of.kind === 'Instance')
       throw new Error(`instance ${name} already exists; pass --as NEW or --overwrite`);
-    if (isTaken) notes.push(`instance ${name} exists, and is left as it is`);
-    else if (findItem(facts, one) === undefined)
-      notes.push(`instance ${name} is not restored: the backup lacks its disk`);
-    else return true;
+    if (isDisplaced) {
+      missing.push(
+        `the earlier instance ${name} is not restored, because another one was renamed to ${name}; rename that first`,
+      );
+      return false;
+    }
+    if (exists && !overwrite) notes.push(`instance ${name} exists, and is left as it is`);
+    else if (findItem(facts, one) !== undefined) return true;
+    else if (isMissing(facts, one))
+      missing.push(`instance ${name} is not restored: the backup lacks its disk`);
+    else notes.push(`instance ${name} is not restored: the backup lacks its disk`);
+    if (exists) leftAlone.push({ kind: 'Instance', name });
     return false;
   });
-  return { originals, notes };
+  return { originals, notes, leftAlone, missing };
+}
+
+/** Whether the backup has failed to save this disk. One that its schedule does not select is in no restore's scope. */
+function isMissing({ contents }: RestorePlanFacts, { metadata }: KubernetesObject): boolean {
+  return contents.missing?.includes(metadata.uid ?? '') === true;
+}
+
+function listMissingVolumes(facts: RestorePlanFacts, planner: VolumePlanner): readonly string[] {
+  const { contents, present, request } = facts;
+  const isNeeded = (name: string): boolean =>
+    (request.overwrite === true && request.keepVolumes !== true) ||
+    findObject(present, storageVolumes, name) === undefined;
+  return (request.of.kind === 'Namespace' ? selectKind(contents.objects, storageVolumes) : [])
+    .filter(
+      (one) => isMissing(facts, one) && !planner.names.has(one.metadata.name) && isNeeded(one.metadata.name),
+    )
+    .map(({ metadata }) => `volume ${metadata.name} is not restored: the backup lacks its content`);
 }
 
 function selectDependencies(

@@ -24,6 +24,8 @@ import {
 export class VolumePlanner {
   readonly planned: PlannedDisk<StorageVolume>[] = [];
   readonly notes: string[] = [];
+  /** The existing volumes that are in the restore's scope, and stay as they are. */
+  readonly leftAlone: string[] = [];
   /** Maps each volume's name in the backup to its name in the target namespace. */
   readonly names = new Map<string, string>();
   readonly #facts: RestorePlanFacts;
@@ -48,6 +50,7 @@ export class VolumePlanner {
     );
     for (const name of kept) {
       this.names.set(name, name);
+      this.leftAlone.push(name);
       this.notes.push(`volume ${name} is attached as it is now`);
     }
     const locate = (): string | undefined =>
@@ -74,8 +77,10 @@ export class VolumePlanner {
     const { of, to, overwrite = false, keepVolumes = false } = this.#facts.request;
     const name = to?.name ?? original.metadata.name;
     if (this.#find(name) === undefined || (overwrite && !keepVolumes)) this.#add(original, name, to?.member);
-    else if (of.kind === 'Namespace') this.notes.push(`volume ${name} exists, and is left as it is`);
-    else throw new Error(`volume ${name} already exists; pass --as NEW or --overwrite`);
+    else if (of.kind === 'Namespace') {
+      this.leftAlone.push(name);
+      this.notes.push(`volume ${name} exists, and is left as it is`);
+    } else throw new Error(`volume ${name} already exists; pass --as NEW or --overwrite`);
   }
 
   #find(name: string | undefined): StorageVolume | undefined {

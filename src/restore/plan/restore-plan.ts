@@ -3,7 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { snapshots } from '../../api/generated/resources.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
@@ -76,6 +76,10 @@ export interface RestorePlan {
   readonly last: readonly KubernetesObject[];
   /** The items that give up their space first. */
   readonly drops?: readonly TrashItem[];
+  /** What is in the restore's scope and exists already. It must have its disk too. */
+  readonly leftAlone?: readonly SnapshotOf[];
+  /** What is in the restore's scope, and neither the source nor the cluster has. */
+  readonly missing?: readonly string[];
   /** Notes for the user on how the result differs from the backup. */
   readonly notes: readonly string[];
 }

@@ -25,6 +25,8 @@ export type Item = Pick<
 export interface BackupContents {
   readonly items: readonly Item[];
   readonly objects: readonly KubernetesObject[];
+  /** The UIDs of the objects whose disks the backup should have, but lacks. */
+  readonly missing?: readonly string[];
 }
 
 /** Stands for a digest that is not known until the whole disk has been read. */
@@ -77,7 +79,7 @@ export async function readContents(
       metadataBytes,
       ...(type && { type }),
     }));
-  return { items, objects };
+  return { items, objects, missing: index.missing.map(({ uid }) => uid).filter((uid) => uids.has(uid)) };
 }
 
 function identify({ kind, metadata }: KubernetesObject): string {

@@ -2,10 +2,10 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { backupRestores, profiles, storageVolumes, trashItems } from '../../api/generated/resources.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { findVolumeTrashedWith } from '../../api/storage/trash-companions.ts';
+import { pairVolume } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
+import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { type Client, listAll, read } from '../client.ts';
 import { findObject } from '../kinds.ts';
@@ -41,31 +41,36 @@ export async function chooseAttachedVolumeItems(
   const all = await listAll(job.own, trashItems, { namespace: trashNamespaceClient(job).namespace });
   const isRenamed = (request.to?.name ?? request.of.name) !== request.of.name;
   for (const name of listVolumeNames(instance.spec, (profile) => findObject(present, profiles, profile))) {
-    const found = findVolumeTrashedWith(root, name, all);
     const existing = findObject(present, storageVolumes, name);
-    if (found === undefined) {
-      if (existing !== undefined) requireSameHistory(root, existing);
-      const since = existing?.status?.diskSince ?? existing?.metadata.creationTimestamp ?? '';
-      if (Date.parse(since) > Date.parse(root.spec.erasedAt))
+    const pairing = pairVolume(root, name, all, existing);
+    if (pairing.kind === 'ambiguous') throw new Error(explainCandidates(root, name, pairing.candidates));
+    // A database does not survive the root disk of one history with the volume of another.
+    if (pairing.kind === 'missing')
+      throw new Error(
+        isStrayItem(root)
+          ? `the trash lacks the stray of its volume ${name}; wait for it, or pass --keep-volumes to use the present one`
+          : `the trash lacks what volume ${name} held then; pass --keep-volumes to combine the root disk with its present content`,
+      );
+    if (pairing.kind === 'none') {
+      if (pairing.isReplaced)
         notes.push(
           `the trash lacks what volume ${name} held then, and it was recreated or replaced since, so it may not match the root disk`,
         );
     } else if (existing === undefined || isRenamed || request.overwrite === true)
-      items.push(await readItem(job, found.metadata.name));
+      items.push(await readItem(job, pairing.item.metadata.name));
     else
       notes.push(
-        `the former content of volume ${name} stays in item ${found.metadata.name}, which --overwrite would restore`,
+        `the former content of volume ${name} stays in item ${pairing.item.metadata.name}, which --overwrite would restore`,
       );
   }
   return { items, notes };
 }
 
-/** A database does not survive the root disk of one history with the volume of another. */
-function requireSameHistory(root: TrashItem, { metadata, status }: StorageVolume): void {
-  if (isStrayItem(root) && status?.healed?.instance === root.spec.of.name)
-    throw new Error(
-      `the trash lacks the stray of its volume ${metadata.name}; wait for it, or pass --keep-volumes to use the healed one`,
-    );
+function explainCandidates(root: TrashItem, volume: string, candidates: readonly TrashItem[]): string {
+  const list = formatTruncatedList(
+    candidates.map(({ metadata, spec }) => `${metadata.name} (erased at ${spec.erasedAt})`),
+  );
+  return `${root.metadata.name} does not record which item of volume ${volume} belongs to it; it may be ${list}. Restore the right one with "muster trash restore ITEM", and then ${root.metadata.name} with --keep-volumes`;
 }
 
 /** Keeps the item from expiring, from being dropped, and from another restore, until this one has finished. */

@@ -1,17 +1,26 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isTrue } from '../../../src/api/conditions.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
 import {
+  backupRestores,
   clusters,
   instances,
+  operations,
   snapshots,
   storagePools,
   storageVolumes,
   trashItems,
 } from '../../../src/api/generated/resources.ts';
+import { buildBackupOperation } from '../../../src/api/operation.ts';
+import { isDiskMissing } from '../../../src/api/storage/describe-unusable-disk.ts';
 import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
+import { formerSettingsAnnotation } from '../../../src/api/storage/snapshot-settings.ts';
+import { markUnreported } from '../../../src/cli/trash-retry.ts';
 import { capacityFile } from '../../../src/hostagent/storage/sim/sim-space.ts';
+import { nameRestoreFor } from '../../../src/operations/plan-backup-restore.ts';
+import { watchUntil } from '../../../src/runtime/watch-until.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -97,6 +106,36 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     }
   });
 
+  it('finishes a swap that another member takes over, and does not swap back for a command that has missed its end', async () => {
+    const { name = '' } = (await listItems()).find(({ spec }) => spec.of.name === 'db')?.metadata ?? {};
+    const request = {
+      of: { kind: 'Instance', name: 'db' },
+      trashItem: { name, withVolumes: true },
+      overwrite: true,
+    } as const;
+    const wanted = buildBackupOperation('default', request, await untilReady('db')) as Operation;
+    const operation = await sim.api.create(operations, markUnreported(wanted), neverAborted);
+    const restore = { name: nameRestoreFor(operation) };
+    const waiter = { clusterApi: sim.api, signal: neverAborted };
+    await watchUntil(waiter, backupRestores, restore, (seen) => seen?.status?.committed);
+    await sim.api.mergePatch(
+      backupRestores,
+      restore,
+      { status: { attempts: 2 } },
+      { subresource: 'status' },
+      neverAborted,
+    );
+    assert.match(
+      await muster('trash restore --instance db --overwrite'),
+      /an earlier command has restored db-\w+ already/,
+    );
+    const { status } = (await sim.api.get(backupRestores, restore, neverAborted)) ?? {};
+    assert.deepEqual([status?.phase, status?.attempts, await read('db')], ['Succeeded', 3, 'new,new']);
+    await muster('trash restore --instance db --overwrite');
+    assert.equal(await read('db'), 'old,old');
+    await untilItems('data Swapped,db Swapped');
+  });
+
   it('does not swap a volume again that was already restored with its instance', async () => {
     await muster('trash restore --volume data --overwrite');
     assert.equal(await read('db'), 'old,old');
@@ -106,15 +145,29 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
   it('undoes the restore of a snapshot with its volumes, and keeps the snapshots', async () => {
     await muster('snapshot db whole --with-volumes');
     await write('db', 'later');
-    await muster('restore db whole');
+    await sim.patch(instances, 'db', { spec: { description: 'later' } });
+    await muster('restore db whole --with-settings');
+    const { metadata, spec } = await untilReady('db');
+    assert.deepEqual(
+      [spec.description, metadata.annotations?.[formerSettingsAnnotation]],
+      [undefined, undefined],
+    );
     await muster('trash restore --instance db --overwrite');
-    assert.equal(await read('db'), 'later,later');
+    assert.deepEqual([await read('db'), (await untilReady('db')).spec.description], ['later,later', 'later']);
     await muster('restore db whole');
     assert.equal(await read('db'), 'old,old');
   });
 
   it('stops and restarts the instance that uses a volume when only the volume is swapped', async () => {
     await muster('trash restore --volume data --overwrite');
+    assert.equal(await read('db'), 'old,later');
+  });
+
+  it('refuses to undo for the root disk alone once its volume has left the trash', async () => {
+    assert.match(
+      await muster('trash restore --instance db --overwrite', 1),
+      /the trash lacks what volume data held then/,
+    );
     assert.equal(await read('db'), 'old,later');
     await muster('trash purge --all --yes');
   });
@@ -161,6 +214,35 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     assert.equal(await read('beside'), 'copied,copied');
     await untilItems('');
     assert.doesNotMatch(await muster('stray list'), /db/);
+  });
+
+  it('restores the lost disk of an instance that was renamed after the backup, and names one that the backup lacks', async () => {
+    const place = join(sim.daemons.root, 'backups');
+    mkdirSync(place);
+    const spec = { image: 'busybox', placement: { member: 'n2' } };
+    await sim.create(instances, 'till', spec);
+    await sim.patch(instances, 'till', { metadata: { labels: { app: 'till' } } });
+    await write('till', 'orders');
+    await muster(`backup create till ${place} --member n1 --selector app=till`);
+    await muster('backup run till');
+    await muster('rename till shop');
+    await sim.create(instances, 'till', spec);
+    for (const name of ['shop', 'till']) {
+      const [file = ''] = await listFiles(name);
+      await sim.patch(instances, name, { spec: { running: false } });
+      await sim.until(instances, name, ({ status }) => status?.state === 'Stopped');
+      rmSync(join(file, '..', '..'), { recursive: true });
+      await sim.patch(instances, name, { spec: { running: true } });
+      await sim.until(instances, name, isDiskMissing);
+    }
+    const output = await muster(`backup restore ${place}`, 1);
+    assert.match(
+      output,
+      /instance default\/shop is restored\n(.*\n)*instance default\/till still lacks its disk/,
+    );
+    assert.equal(await read('shop'), 'orders');
+    for (const name of ['shop', 'till'])
+      await sim.api.delete(instances, { namespace: 'default', name }, { purge: true }, neverAborted);
   });
 
   it('purges only the trash item needed to relieve low space, although its space is freed late', async () => {

@@ -85,7 +85,9 @@ describe('controllers: a BackupRestore', function () {
     await cluster.report(
       instances,
       name,
-      hasDisk ? { recovery: null } : { conditions: [...conditions, lacking] },
+      hasDisk
+        ? { recovery: null, conditions: conditions.filter(({ type }) => type !== lacking.type) }
+        : { conditions: [...conditions, lacking] },
     );
   }
 

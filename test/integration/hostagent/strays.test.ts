@@ -56,6 +56,7 @@ describe('hostagent/strays: orphaned instances on an intermittently available di
       gate: new InstanceStartLock(),
       isPoolMade: () => Promise.resolve(true),
       find: (_pool, volume) => Promise.resolve(list().find((one) => one === volume)),
+      readSpace: () => Promise.resolve(undefined),
       giveUp: () => Promise.resolve(),
       isAtWork: () => false,
       copyToPool: () => assert.fail('nothing moves here'),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../../src/api/generated/instance.ts';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import type { TrashItem } from '../../../src/api/generated/trash-item.ts';
+import { buildIdentityAnnotation } from '../../../src/api/identity.ts';
 import { nicHwaddr } from '../../../src/api/instance/device-names.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../src/api/meta.ts';
 import { checkSpace } from '../../../src/restore/plan/check-space.ts';
@@ -115,6 +116,31 @@ const whole = { kind: 'Namespace', namespace: 'default' } as const;
 const ofVolume = { kind: 'StorageVolume', namespace: 'default', name: 'data' } as const;
 const web = instance('web');
 const other = instance('other');
+
+describe('planRestore: the scope of a namespace', () => {
+  const shop = instance('shop', {}, { annotations: buildIdentityAnnotation('shop', web.metadata) });
+
+  it('creates no twin of an instance that was renamed since, and requires its disk', () => {
+    const { instances, leftAlone } = plan({ of: whole, present: [shop, volume] });
+    assert.deepEqual([instances, leftAlone?.map(({ name }) => name)], [[], ['shop', 'data']]);
+  });
+
+  it('overwrites the renamed instance, and not a later one of its name', () => {
+    const later = instance('web', { devices: {} }, { uid: 'later' });
+    const planned = plan({ of: whole, overwrite: true, present: [later, shop, volume] });
+    assert.match(summarize(planned), /^over StorageVolume\/data \S+, over Instance\/shop \S+$/);
+  });
+
+  it('lists an instance that the backup has failed to save, but not one that it does not select', () => {
+    const facts = buildFacts({ of: whole, withoutContent: 'web' });
+    const list = (missing: string[]) =>
+      planRestore({ ...facts, contents: { ...facts.contents, missing } }).missing;
+    assert.deepEqual(
+      [list(['uid-web']), list([])],
+      [['instance web is not restored: the backup lacks its disk'], []],
+    );
+  });
+});
 
 describe('planRestore', () => {
   const plans: readonly (readonly [string, Case, string])[] = [

@@ -43,6 +43,7 @@ export interface InstanceDisksDeps {
   readonly isInTrash?: (volume: string, pool: string) => boolean;
   /** Frees space in the pool for a disk that did not fit. Returns false if it cannot. */
   readonly reclaim?: (pool: string, volume: string, need: SpaceNeed, signal: AbortSignal) => Promise<boolean>;
+  readonly readSpace?: InstanceDisks['readSpace'];
   /** Whether an Image has this digest. */
   readonly isImageKnown?: (digest: string) => boolean;
   /** False while the cluster has members of a release that does not know raw disks. */
@@ -71,6 +72,7 @@ export function createInstanceDisks({
   isInTrash = () => false,
   allowsRawDisks = () => true,
   isImageKnown = () => true,
+  readSpace = () => Promise.resolve(undefined),
   reclaim,
   onEnd,
   onTrouble,
@@ -319,6 +321,7 @@ export function createInstanceDisks({
 
     grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
 
+    readSpace,
     listSnapshots,
     hasSnapshot: async (pool, { volume, snapshot }, signal) =>
       (await listSnapshots(pool, volume, signal)).includes(snapshot),

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { DiskSpace as SpaceUsage } from '../../../api/storage/disk-space.ts';
 import type { StoredImage } from '../../image/image-store.ts';
 import type { JobRequest, ReportProgress } from '../../jobs.ts';
 import type {
@@ -77,6 +78,8 @@ export interface InstanceDisks {
   measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;
   /** See `StorageDriver.measureVolume`. */
   measureVolume(pool: string, volume: string, signal: AbortSignal): Promise<number>;
+  /** Returns the usage of an attached disk, or undefined if its pool does not report that. */
+  readSpace(path: string): Promise<SpaceUsage | undefined>;
   /** Waits until `measure` shows the space of earlier deletions. */
   releaseSpace(pool: string, signal: AbortSignal): Promise<void>;
   isShared(pool: string): Promise<boolean>;

@@ -8,6 +8,7 @@ import { mustStayStopped } from '../../../api/placement/evacuation.ts';
 import { formatKey } from '../../../api/resource.ts';
 import { findDiskReplacingOperation } from '../../../api/storage/disk-requests.ts';
 import { exportedAnnotation, idCountProperty } from '../../../api/storage/snapshot-content.ts';
+import { buildVolumeLink } from '../../../api/storage/volume-links.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { uidOf } from '../../agent-tools.ts';
@@ -28,6 +29,7 @@ import { findImageUpdate, shutDownForImageUpdate } from './follow-image.ts';
 import { isRebuildDue, rebuildDisk } from './rebuild-disk.ts';
 import type { BlockedResolution, InstanceParts, InstanceResolution } from '../spec/resolve-instance.ts';
 import { findPendingRestore, restoreDisk, type RestoreDeps } from './restore-disk.ts';
+import { checkFit } from '../../storage/check-fit.ts';
 import { withUnpackLimit } from '../../storage/content/unpack-limit.ts';
 import { explicitSizeOf, requiredVmSpaceOf, rootSizeOf } from './root-size.ts';
 import { removeSpareDiskCopy, moveToPool } from './move-to-pool.ts';
@@ -103,9 +105,9 @@ export async function prepareDisk(
       // not fit, the next pass retries only the limit.
       await remember({ ...known, restored: restore, sizeBytes: undefined });
       await disks.limit(poolName, volume, rootBytes, signal);
-      await remember({ ...known, restored: restore, sizeBytes: rootBytes });
+      await remember({ ...known, restored: restore, sizeBytes: rootBytes, fit: undefined });
     };
-    return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
+    return restoreDisk(deps, { ...order, volumes: known.volumes, remember: rememberRestored }, signal);
   }
   // The pool is not listed while the disk is being created, because listing some pools is expensive and would delay the job.
   const isBeingMade =
@@ -131,6 +133,9 @@ export async function prepareDisk(
       restored,
       rebuilt,
       newFrom: known?.newFrom ?? (isRenamed ? 'copy' : undefined),
+      // A restore replaces one disk after the other, and the former root disk belongs to the former volumes.
+      volumes: isBeingOverwritten(stored) ? known?.volumes : parts.volumes?.map(buildVolumeLink),
+      fit: await checkFit(disks, rootfs, rootBytes, isDue ? undefined : known?.fit),
     } as const;
     await remember(disk);
     if (known?.isMade === false && !isRenamed) {
@@ -154,6 +159,10 @@ export async function prepareDisk(
     ...(isPrivileged ? { isShared: true } : {}),
   });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
+}
+
+function isBeingOverwritten({ status }: Instance): boolean {
+  return status?.claim?.action === 'Overwrite' && status.claim.keepsStopped === true;
 }
 
 function trustIf(isTrusted: boolean, from: DiskOrigin): DiskOrigin {

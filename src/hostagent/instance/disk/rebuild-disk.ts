@@ -63,7 +63,7 @@ export async function rebuildDisk(
   const from = withUnpackLimit({ kind: 'image', digest, image: file } as const, explicitSizeOf(parts));
   // The new disk has no limit yet, and may be in place even if the job fails.
   await remember({ ...known, sizeBytes: undefined });
-  const place = { pool: known.pool, volume, sizeBytes: parts.rootBytes };
+  const place = { pool: known.pool, volume, sizeBytes: parts.rootBytes, links: { volumes: known.volumes } };
   const keeping = deps.trash.keepReplaced(stored, place, 'Rebuilt', digest);
   const progress = disks.changeSnapshot(
     known.pool,

@@ -46,6 +46,7 @@ export interface DiskRestoreRequest {
   readonly volume: string;
   readonly pool: string;
   readonly sizeBytes: number | undefined;
+  readonly volumes: DiskRecord['volumes'];
   readonly restore: InstanceRestore;
   /** Clears the recorded size limit, which the disk may lose from the first step on, even if the restore fails. */
   readonly forgetLimit: () => Promise<void>;
@@ -56,7 +57,7 @@ export interface DiskRestoreRequest {
 /** Kills the instance, whose current state is discarded anyway, and restores its disk from the snapshot. */
 export async function restoreDisk(
   { disks, driver, events, informers, isDraining, trash, wake }: RestoreDeps,
-  { stored, hostName, volume, pool, sizeBytes, restore, forgetLimit, remember }: DiskRestoreRequest,
+  { stored, hostName, volume, pool, sizeBytes, volumes, restore, forgetLimit, remember }: DiskRestoreRequest,
   signal: AbortSignal,
 ): Promise<
   Extract<InstanceResolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
@@ -83,7 +84,8 @@ export async function restoreDisk(
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
   await forgetLimit();
-  const keeping = trash.keepReplaced(stored, { pool, volume, sizeBytes }, 'Restored', restore.snapshot);
+  const former = { pool, volume, sizeBytes, links: { volumes } };
+  const keeping = trash.keepReplaced(stored, former, 'Restored', restore.snapshot);
   const progress = disks.changeSnapshot(
     pool,
     { action: 'restoreSnapshot', ...place, keepAs: keeping.keepAs },

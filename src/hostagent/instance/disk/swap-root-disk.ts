@@ -28,8 +28,8 @@ export async function swapRootDisk(
   const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return { recheckMs: waitMs };
   const record = await deps.records.get(volume);
-  const sizeBytes = typeof record === 'object' ? record.disk?.sizeBytes : undefined;
-  const phase = await swapDisk(deps, { owner: stored, swap, sizeBytes }, signal).catch(
+  const { sizeBytes, volumes } = (typeof record === 'object' ? record.disk : undefined) ?? {};
+  const phase = await swapDisk(deps, { owner: stored, swap, sizeBytes, links: { volumes } }, signal).catch(
     async (error: unknown) => {
       if (isHostError(error)) await reportDiskFailure(deps, stored, describeError(error), signal);
       throw error;

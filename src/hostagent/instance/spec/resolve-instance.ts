@@ -90,6 +90,8 @@ export interface InstanceParts {
   /** The size limit of its root disk. */
   readonly rootBytes?: number;
   readonly devices: readonly ResolvedDevice[];
+  /** The volumes of its disk devices. */
+  readonly volumes?: readonly StorageVolume[];
   /** The devices that `withHostNodes` resolves on the host, by name. */
   readonly followed?: ReadonlyMap<string, InstanceDevice>;
   readonly limits: InstanceLimits;
@@ -150,9 +152,13 @@ export function resolveInstance(instance: Instance, world: InstanceReferenceLook
   const guestData = resolveGuestData(expanded);
   const inputs = describeInputs(expanded);
   const followed = new Map([...expanded.devices].filter(([, device]) => isMatchedToHostHardware(device)));
+  const volumes = [...expanded.devices.values()].flatMap(({ disk }) =>
+    disk?.volume === undefined ? [] : (world.getVolume(disk.volume) ?? []),
+  );
   const parts: InstanceParts = {
     pool,
     devices,
+    ...(volumes.length === 0 ? {} : { volumes }),
     ...(followed.size === 0 ? {} : { followed }),
     ...readSizes(instance, expanded, root, image),
     environment: environmentOf(expanded),

@@ -18,6 +18,7 @@ import type { DeviceDrivers } from '../../device/attach-device.ts';
 import type { NicDriver } from '../../device/nic-driver.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import { awaitingDiskReleaseMessage } from '../../move/joined-disks.ts';
+import { reportFit } from '../../storage/check-fit.ts';
 import { describeRawDisk } from '../../storage/raw/raw-device.ts';
 import type { InstanceObservation } from '../driver.ts';
 import type { PickTools } from '../instance-tools.ts';
@@ -121,6 +122,7 @@ export async function reportStatus(
     );
   setAgentCondition(draft, status, 'Ready', ready, clock.now());
   reportHealthProblems(deps, pass, draft);
+  if (pass.rootfs !== undefined) reportFit(deps, draft, pass.disk?.fit);
   pass.stored = await commitReport(deps, stored, draft, signal);
   recordReadinessEvent(deps, stored, pass.stored);
   recordStop(deps, stored, report.state);

@@ -45,7 +45,7 @@ export async function trashStray(
 ): Promise<number | undefined> {
   const hostName = hostNameOf(record.object);
   const volume = volumeName(hostName, record.uid);
-  const { pool = '', sizeBytes } = record.disk ?? {};
+  const { pool = '', sizeBytes, volumes } = record.disk ?? {};
   const waitMs = await removeInstanceKeepDisk(deps, hostName, volume, signal);
   if (waitMs !== undefined) return waitMs;
   const swap = how.reason === 'Swapped' ? current?.status?.swap : undefined;
@@ -53,7 +53,7 @@ export async function trashStray(
     swap === undefined
       ? instanceFromRecord(record)
       : withReplacedDiskStatus(instanceFromRecord(record), swap);
-  if (!(await deps.trash.keepDisplaced(owner, { pool, volume, sizeBytes }, how, signal)))
+  if (!(await deps.trash.keepDisplaced(owner, { pool, volume, sizeBytes, links: { volumes } }, how, signal)))
     return swapRecheckMs;
   // What is left under the former name is the state of its transfers.
   return removeFromHost(deps, { hostName, id: volume, isForAll: false }, signal);

@@ -24,6 +24,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
       isShared: () => true,
       isBusy: () => host.isBusy,
       findReplacement: () => (host.isBusy ? 'going back' : undefined),
+      readSpace: () => undefined,
       limit: () => (host.resizes += 1),
     },
     clusterApi: {
