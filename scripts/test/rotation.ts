@@ -45,6 +45,7 @@ export const notInCi: Readonly<Record<string, string>> = {
   'long/storage/encrypted-pools.test.ts': needsZfs,
   'long/storage/guest-member.test.ts': needsZfs,
   'long/storage/guest-power-cuts.test.ts': needsZfs,
+  'long/storage/zfs-incremental.test.ts': needsZfs,
   'long/storage/zfs-killed.test.ts': needsZfs,
   'long/storage/zfs.test.ts': needsZfs,
 };

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { isHostError, type HostErrorCode } from '../../src/hostagent/exec/host-error.ts';
 import type { PoolSettings, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
-import { describeIncremental } from '../support/contracts/incremental-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
 import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
@@ -78,14 +77,6 @@ describe('transfers:', () => {
   before(() => Promise.all([here, there].map((end) => end().apply(createPool()))));
   describeTransfer('thin to thick', here, there);
   describeWholeDisk('lvm', here, there);
-  after(() => Promise.all([here, there].map((end) => end().apply(deletePool))));
-});
-
-describe('thin pools:', () => {
-  const here = () => open('first');
-  const there = () => open('second');
-  before(() => Promise.all([here, there].map((end) => end().apply(createPool()))));
-  describeIncremental('lvm', here, there);
   after(() => Promise.all([here, there].map((end) => end().apply(deletePool))));
 });
 

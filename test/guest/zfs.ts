@@ -19,7 +19,6 @@ import {
   type VolumeSource,
 } from '../../src/hostagent/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
-import { describeIncremental } from '../support/contracts/incremental-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
 import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
@@ -135,7 +134,6 @@ function describeTransfers(): void {
   describeMachineDisk('zfs', here);
   describeRawDisk('zfs', here, directory);
   describeTransfer('zfs to zfs', here, there);
-  describeIncremental('zfs', here, there);
   describeTransfer('zfs to dir', here, directory);
   describeTransfer('dir to zfs', directory, there);
   // See the limits in docs/how-to/zfs.md.

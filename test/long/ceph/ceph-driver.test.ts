@@ -1,6 +1,5 @@
 import { useCephHosts } from '../../support/ceph/ceph-hosts.ts';
 import { describeBlockDriver } from '../../support/contracts/block-driver-contract.ts';
-import { describeIncremental } from '../../support/contracts/incremental-contract.ts';
 import { describePowerCuts } from '../../support/contracts/power-cut-contract.ts';
 import { describeRawDisk } from '../../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../../support/contracts/storage-driver-contract.ts';
@@ -33,7 +32,6 @@ describe('long: the driver ceph', () => {
       describeRawDisk('ceph', from, files);
     });
     describeTransfer('ceph to ceph', from, () => to('m2'));
-    describeIncremental('ceph', from, () => to('m2'));
     describeWholeDisk('ceph', from, () => to('m2'));
   });
 });

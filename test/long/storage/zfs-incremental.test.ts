@@ -1,0 +1,3 @@
+import { describeInGuest } from '../../support/guest/describe-in-guest.ts';
+
+describeInGuest('zfs-incremental');
