@@ -3372,6 +3372,8 @@ spec:
                     From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits
                     for memory, has a nearly full disk or volume, or has lost lxcfs. OverSize is present if the files of a restored
                     or resized root disk leave no space within its size.
+                    StandbyFresh, Healable and Survivable report the protection that it asks for. SnapshotsTaken is present, and
+                    false, while its last scheduled snapshot is missing.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

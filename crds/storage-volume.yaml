@@ -491,6 +491,7 @@ spec:
                   description: >-
                     Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is
                     present if its files leave no space within its size after a restore or a resize.
+                    SnapshotsTaken is present, and false, while its last scheduled snapshot is missing.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

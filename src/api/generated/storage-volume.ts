@@ -156,7 +156,7 @@ export interface StorageVolumeStatus {
    */
   path?: string | undefined;
   /**
-   * Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is present if its files leave no space within its size after a restore or a resize.
+   * Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is present if its files leave no space within its size after a restore or a resize. SnapshotsTaken is present, and false, while its last scheduled snapshot is missing.
    */
   conditions?: Condition[] | undefined;
 }
