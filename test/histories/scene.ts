@@ -54,6 +54,12 @@ export function buildScene(gitServer: string): readonly object[] {
       metadata: { name: 'team' },
       spec: { hard: { 'count/instances.muster.dev': `${maxInstances}` } },
     },
+    {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: 'snapshots' },
+      ...buildSnapshotQuota(false),
+    },
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: gitAccount.name } },
     {
       apiVersion: `${rbac}/v1`,
@@ -63,6 +69,10 @@ export function buildScene(gitServer: string): readonly object[] {
       subjects: [gitAccount],
     },
   ];
+}
+
+export function buildSnapshotQuota(isFull: boolean): object {
+  return { spec: { hard: { 'count/snapshots.muster.dev': isFull ? '0' : '1000' } } };
 }
 
 export function buildVolumeDevice(volume: string): object {

@@ -29,7 +29,7 @@ export const apply = defineAction({
         root: { type: 'disk', disk: { path: '/', pool } },
         ...(volume !== undefined && buildVolumeDevice(volume)),
       },
-      ...(disk === 'standby' && { standby: { everySeconds: standbySeconds } }),
+      ...(disk === 'standby' && { standby: { everySeconds: standbySeconds }, mustSurvive: {} }),
     };
     if (volume !== undefined) await run.apply([build('StorageVolume', volume, { pool })]);
     await run.apply([build('Instance', instance, spec, isServed ? served : undefined)]);

@@ -1,6 +1,8 @@
 import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
+import { isDiskGone } from '../../../src/api/storage/is-disk-gone.ts';
 import type { Observer } from '../record/observer.ts';
 import { served, maxInstances } from '../scene.ts';
 import type { Facts } from './check-causes.ts';
@@ -80,6 +82,7 @@ export const causes: readonly Cause[] = [
     says: /^Snapshot (Gone|NoDisk)/,
     isTrue: ({ observer, facts }) =>
       facts.hasLostCluster ||
+      facts.hasLostPool ||
       observer.listChanges(kinds.instances).some(({ after }) => after?.status?.healed?.disk === 'Standby'),
   },
   // gitops.md: a declared snapshot comes back after its expiry, without content.
@@ -91,6 +94,19 @@ export const causes: readonly Cause[] = [
   {
     says: /^(Instance RootDiskGone|StorageVolume Gone)/,
     isTrue: ({ observer, object, facts }) => wasDeleted(observer, object) || facts.awaitsRestore,
+  },
+  // disaster-recovery.md: a disk that was in a lost pool, and in no backup, is not replaced by an empty one.
+  {
+    says: /^(Instance|StorageVolume) /,
+    isTrue: ({ observer, object, facts }) =>
+      facts.hasLostPool &&
+      [object, ...listVolumes(object).flatMap((name) => observer.get(kinds.storageVolumes, name) ?? [])].some(
+        (one) =>
+          isDiskGone(one) &&
+          !facts.entries.some(
+            ({ name, member }) => name === nameDiskOf(one) && member === one.status?.member,
+          ),
+      ),
   },
   // storage.md: a volume without a member is created for its first user.
   {

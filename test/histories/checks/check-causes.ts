@@ -13,6 +13,7 @@ export interface Facts {
   /** No member is evacuated, and the strays are discarded. */
   readonly isRepaired: boolean;
   readonly hasLostCluster: boolean;
+  readonly hasLostPool: boolean;
   /** A restore of the cluster has to be repeated. */
   readonly awaitsRestore: boolean;
 }

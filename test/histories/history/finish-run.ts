@@ -112,6 +112,7 @@ async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
       entries: listPoolEntries(world),
       isRepaired,
       hasLostCluster: run.recording.disasters.length > 0,
+      hasLostPool: run.recording.poolLosses.length > 0,
       awaitsRestore: !isRepaired && run.recording.unfinishedRestore !== undefined,
     });
     if (isQuiet && problems.length === 0) return true;

@@ -28,6 +28,10 @@ const required = [
   ...['BackupSchedule', 'Cluster', 'Instance', 'Member', 'Namespace', 'NetworkForward'].map(
     (kind) => `overruled ${kind}`,
   ),
+  ...['a backup', 'a standby copy', 'its own disk'].map((source) => `recovery from ${source}`),
+  ...['a full quota', 'a partial backup', 'a rename', 'a replaced pool disk', 'a restored store'].map(
+    (event) => `loss after ${event}`,
+  ),
   'skipped object',
   'refused command',
   'upgraded member',

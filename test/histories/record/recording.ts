@@ -94,6 +94,7 @@ export interface Probe {
 export class Recording {
   /** The number of healings that were compared with a prediction. */
   checkedPredictions = 0;
+  isQuotaFull = false;
   readonly observer: Observer;
   readonly steps: (Span & { readonly action: string })[] = [];
   readonly commands: Command[] = [];
@@ -110,6 +111,8 @@ export class Recording {
   readonly backups: (Span & { readonly id: string })[] = [];
   /** Each loss of the whole cluster, until its restore has ended. */
   readonly disasters: (Span & { readonly backup: Span })[] = [];
+  /** Each loss of a host with its pools, until its recovery has ended. */
+  readonly poolLosses: Span[] = [];
   /** The command that has to be repeated for the disks that it could not restore yet. */
   unfinishedRestore: string | undefined;
   readonly faults: (Span & { readonly member: string })[] = [];
