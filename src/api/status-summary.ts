@@ -14,6 +14,7 @@ import { straysOf } from './healing/strays.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
 import { listNetworkProblems } from './network/network-problems.ts';
 import { cannotMoveReason, describeMove } from './placement/move.ts';
+import { overSizeCondition } from './storage/disk-space.ts';
 import { isJsonObject, valueAt, asText } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
 import {
@@ -133,7 +134,10 @@ function evaluateInstance(instance: Instance): StatusSummary {
   const { tone, reason } = evaluateConditions(conditions);
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
   const moveFailure = findMoveFailure(instance);
-  const trouble = moveFailure ?? findCondition(instance.status, degradedCondition)?.message;
+  const trouble =
+    moveFailure ??
+    (findCondition(instance.status, overSizeCondition) ?? findCondition(instance.status, degradedCondition))
+      ?.message;
   if (trouble !== undefined) return { tone: 'warn', word, reason: trouble };
   if (move !== undefined) return { tone: 'busy', word, reason: describeMove(move) };
   if (isUnplaceable(instance)) return { tone: 'warn', word, reason };
@@ -152,9 +156,9 @@ function evaluateInstance(instance: Instance): StatusSummary {
 
 function evaluateVolume(volume: StorageVolume): StatusSummary {
   const summary = evaluateConditions(listConditions(volume));
-  const missing = findMissingProtection(volume);
-  return summary.tone === 'good' && missing !== undefined
-    ? { ...summary, tone: 'warn', reason: missing.message }
+  const trouble = findCondition(volume.status, overSizeCondition) ?? findMissingProtection(volume);
+  return summary.tone === 'good' && trouble !== undefined
+    ? { ...summary, tone: 'warn', reason: trouble.message }
     : summary;
 }
 

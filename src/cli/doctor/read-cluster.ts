@@ -19,7 +19,7 @@ import {
   storageVolumes,
   instanceSets,
 } from '../../api/generated/resources.ts';
-import { findMissingProtection } from '../../api/healing/missing-protection.ts';
+import { statusSummaryOf } from '../../api/status-summary.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -59,7 +59,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   const troubled = (volumes?.items ?? []).filter(
     (one) =>
       one.status?.member !== undefined &&
-      (!isTrue(one.status, 'Ready') || findMissingProtection(one) !== undefined),
+      (!isTrue(one.status, 'Ready') || statusSummaryOf(one).tone === 'warn'),
   );
   const kept = repositories.items.filter(
     ({ spec, status }) => spec.suspend !== true || isTrue(status, suspendedByRestoreCondition),

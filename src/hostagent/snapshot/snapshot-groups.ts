@@ -13,7 +13,8 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
-import { waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
+import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
+import { describeSnapshotSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { uidOf, type AgentTools } from '../agent-tools.ts';
@@ -134,6 +135,9 @@ export class SnapshotGroups {
     const { of } = stored.spec;
     if (!isDeepStrictEqual(readSnapshotGroup(stored), readSnapshotGroup(own)))
       return failed(`snapshot ${name} has another spec.group`);
+    const owner = findOwner(deps, stored);
+    if (owner !== undefined && isDiskMissing(owner))
+      return failed(`the disk of ${describeSnapshotSource(of)} is missing from its pool`);
     const pool = await findPool(deps, stored, place);
     if (pool === undefined || (await isDiskBeingMoved(deps, stored, place))) return waiting;
     const hasFailed = findCondition(stored.status, readyCondition)?.reason === 'Failed';

@@ -11,7 +11,7 @@ import {
 } from '../../api/link/failover.ts';
 import { isUnmodifiedReplica, readReplicaState, replicatedAtAnnotation } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { isDiskGone } from '../../api/storage/is-disk-gone.ts';
+import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
 import { findUnusableReason, groupFenceDevices } from '../healing/fence-groups.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
@@ -113,7 +113,7 @@ function findStale(
     const needed = all
       .filter(shouldRun)
       .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)]);
-    const gone = needed.find(isDiskGone);
+    const gone = needed.find(isDiskMissing);
     if (gone !== undefined)
       return `the disk of ${gone.kind} ${name}/${gone.metadata.name} is missing from its pool`;
     const old = needed.find((one) => !isFresh(one));

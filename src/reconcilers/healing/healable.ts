@@ -3,7 +3,7 @@ import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import { describeUncopiedVolume } from '../../api/healing/standby.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import { isDiskGone } from '../../api/storage/is-disk-gone.ts';
+import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
 import type { StandbyVerdict } from '../recovery/evaluate-standby-copy.ts';
 
 export interface HealableFacts {
@@ -63,7 +63,7 @@ function evaluateDisk(
   standby: StandbyVerdict | undefined,
 ): ConditionText {
   const { spec, status = {} } = instance;
-  if (status.sharedPool !== undefined && isDiskGone(instance))
+  if (status.sharedPool !== undefined && isDiskMissing(instance))
     return no('NoDisk', `its disk is missing from pool ${status.sharedPool}`);
   if (status.sharedPool !== undefined)
     return yes('SharedDisk', 'starts elsewhere with its disk when its member fails');

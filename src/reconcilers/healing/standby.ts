@@ -16,6 +16,7 @@ import {
 } from '../../api/healing/standby.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
+import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
 import { findUnschedulableReason } from '../member/availability.ts';
 import type { FindPlacement } from '../placement/place.ts';
 
@@ -65,6 +66,12 @@ export function planStandby(stored: Instance, facts: StandbyFacts): StandbyPlan 
   const chosen = chooseMember(instance, spec.standby, facts);
   const plan = { ...chosen, standby: withLastCopy(chosen.standby, instance, facts) };
   if (plan.standby === undefined || plan.problem !== undefined) return plan;
+  const gone = [instance, ...facts.volumes].find(isDiskMissing);
+  if (gone !== undefined)
+    return {
+      standby: { ...plan.standby, next: undefined, progress: undefined },
+      problem: `no further copy is made, because the disk of ${gone.metadata.name} is missing`,
+    };
   const lost = plan.standby.copy?.volumes?.find(({ name }) => facts.strandedVolumes?.includes(name));
   // A copy without the volume must not replace the one that has it.
   if (lost !== undefined)

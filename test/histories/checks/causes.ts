@@ -2,7 +2,7 @@ import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
-import { isDiskGone } from '../../../src/api/storage/is-disk-gone.ts';
+import { isDiskMissing } from '../../../src/api/storage/describe-unusable-disk.ts';
 import type { Observer } from '../record/observer.ts';
 import { served, maxInstances } from '../scene.ts';
 import type { Facts } from './check-causes.ts';
@@ -102,7 +102,7 @@ export const causes: readonly Cause[] = [
       facts.hasLostPool &&
       [object, ...listVolumes(object).flatMap((name) => observer.get(kinds.storageVolumes, name) ?? [])].some(
         (one) =>
-          isDiskGone(one) &&
+          isDiskMissing(one) &&
           !facts.entries.some(
             ({ name, member }) => name === nameDiskOf(one) && member === one.status?.member,
           ),

@@ -62,6 +62,8 @@ describe('api/status-summary: protection that was asked for and is missing', () 
     ['a copy that no healing would use', 'Instance', standby, 'Healable', 'HealingOff', {}, 0, true],
     ['a lost image', 'Instance', { healing: 'recreate' }, 'Healable', 'NoImage', {}, 0, true],
     ['a shared disk without healing', 'Instance', {}, 'Healable', 'HealingOff', {}, 600, false],
+    ['a disk over its size', 'Instance', {}, 'OverSize', 'OverSize', {}, 0, true],
+    ['a volume over its size', 'StorageVolume', {}, 'OverSize', 'OverSize', {}, 0, true],
     ['a refused snapshot', 'Instance', {}, 'SnapshotsTaken', 'SnapshotRefused', {}, 0, true],
     ['a failed snapshot of a volume', 'StorageVolume', {}, 'SnapshotsTaken', 'SnapshotFailed', {}, 0, true],
   ])

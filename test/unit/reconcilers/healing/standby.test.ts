@@ -47,6 +47,12 @@ describe('reconcilers/healing/standby', () => {
     ['copies no shared disk', {}, { sharedPool: 'common' }, ',,,NoCopy'],
     ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
     ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
+    [
+      'keeps the last one when the original is gone',
+      {},
+      { ...copied('b', 60), conditions: [buildCondition('Prepared', { reason: 'RootDiskGone' })] },
+      'b,4,,Fresh',
+    ],
     ['says when it is too old', { maxAgeSeconds: 90 }, copied('b', 91), 'b,4,5,TooOld'],
     ['waits for a member that is away', {}, copied('off', 420), 'off,4,,Unconfirmed'],
     ['takes another when that copy is too old', {}, copied('off', 421), 'b,4@off,5,TooOld'],
