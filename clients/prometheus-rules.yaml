@@ -161,6 +161,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The backups of {{ $labels.schedule }} are not locked until its next run.
+      - alert: MusterBackupTampered
+        expr: max by (job, schedule) (muster_backup_tampered) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Files of the locked backups of {{ $labels.schedule }} were deleted or replaced. The bucket's credentials may be stolen.
       - alert: MusterBackupTooOld
         expr: max by (job, schedule) (muster_backup_overdue) == 1
         for: 1h

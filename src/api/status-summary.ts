@@ -69,7 +69,7 @@ export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary
 export function isProblem(object: KubernetesObject, nowMs: number): boolean {
   const { tone } = statusSummaryOf(object);
   if (tone !== 'busy') return tone === 'bad' || tone === 'warn';
-  const missing = object.kind === 'Instance' ? findMissingProtection(object as Instance) : undefined; // `kind` was checked
+  const missing = object.kind === 'Instance' ? findMissingProtection(object) : undefined;
   const ready = findCondition({ conditions: listConditions(object) }, 'Ready');
   if (missing !== undefined && ready?.status === 'True')
     return nowMs - Date.parse(missing.lastTransitionTime) >= settlingMs;

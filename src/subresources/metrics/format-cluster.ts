@@ -1,4 +1,4 @@
-import { isOverdue, findObjectLockProblem } from '../../api/cluster/backup.ts';
+import { describeTampering, isOverdue, findObjectLockProblem } from '../../api/cluster/backup.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import {
@@ -115,6 +115,11 @@ function listBackupReadings(nowMs: number): readonly Reading<BackupSchedule>[] {
       'overdue',
       'Whether two scheduled runs have passed since the newest complete backup.',
       (schedule) => isOverdue(schedule, nowMs),
+    ],
+    [
+      'tampered',
+      'Whether a run has found that the locked backups were tampered with.',
+      (schedule) => describeTampering(schedule) !== undefined,
     ],
     [
       'missing',

@@ -116,7 +116,7 @@ export const causes: readonly Cause[] = [
   },
   // rollouts.md: a set waits for its replicas, which are checked by themselves, and stops at a template that does not work.
   {
-    says: /^InstanceSet (Waiting|ReplicaStopped|ProgressDeadlineExceeded|Updating)/,
+    says: /^InstanceSet (Waiting|ReplicaStopped|ProgressDeadlineExceeded|Updating|InstanceStalled)/,
     isTrue: ({ observer }) =>
       listReplicas(observer).some(({ status }) => !isTrue(status, 'Ready') || !isTrue(status, 'Serving')),
   },
