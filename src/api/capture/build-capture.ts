@@ -105,6 +105,11 @@ export function isTemporarySnapshot({ labels }: Pick<Snapshot['metadata'], 'labe
   return labels?.[temporaryLabel] !== undefined;
 }
 
+export function withoutTemporaryLabel<T extends Pick<Snapshot['metadata'], 'labels'>>(metadata: T): T {
+  const { labels: { [temporaryLabel]: _removed, ...labels } = {}, ...rest } = metadata;
+  return (Object.keys(labels).length === 0 ? rest : { ...rest, labels }) as T; // `labels` is optional
+}
+
 /** A user's own `spec.group` runs the commands in `spec.backup`, as a backup does. */
 export function runsBackupHooks({ metadata, spec }: Snapshot): boolean {
   return spec.group !== undefined && (!isManagedSnapshot(metadata) || findRules(metadata)?.hasHooks === true);

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { temporaryLabel } from '../../api/capture/build-capture.ts';
 import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import { clusterLinks, replicators, snapshots, transfers } from '../../api/generated/resources.ts';
@@ -51,13 +52,19 @@ export const admitLinkSnapshot: AdmissionRule = (request, deps) => {
   if (!isForFetching(object as unknown as Snapshot)) checkRights(request, deps, onDisks('patch')); // validated before admission
   const metadata = metadataOf(object);
   const annotations = { ...metadata.annotations, [takenForAnnotation]: link };
-  return { object: withMetadata(object, { ...metadata, annotations }) };
+  // `admitTemporarySnapshot` limits how many keep this label.
+  const marks = isOfTransferPass(metadata) && { labels: { ...metadata.labels, [temporaryLabel]: 'true' } };
+  return { object: withMetadata(object, { ...metadata, annotations, ...marks }) };
 };
 
+function isOfTransferPass({ name, labels = {} }: Snapshot['metadata']): boolean {
+  return /\.transfer-[0-9a-f]{12}(-final)?$/.test(name) && transferLabel in labels;
+}
+
 function isForFetching({ metadata, spec }: Snapshot): boolean {
-  const { name, labels = {}, annotations = {}, finalizers = [], ownerReferences = [] } = metadata;
+  const { labels = {}, annotations = {}, finalizers = [], ownerReferences = [] } = metadata;
   return (
-    /\.transfer-[0-9a-f]{12}(-final)?$/.test(name) &&
+    isOfTransferPass(metadata) &&
     isDeepStrictEqual(Object.keys(labels), [transferLabel]) &&
     Object.keys(annotations).length + finalizers.length + ownerReferences.length === 0 &&
     Object.keys(spec).every((key) => ['of', 'expiresAt', 'group'].includes(key))

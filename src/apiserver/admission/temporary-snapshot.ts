@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isTemporarySnapshot, temporaryLabel } from '../../api/capture/build-capture.ts';
+import { isTemporarySnapshot, withoutTemporaryLabel } from '../../api/capture/build-capture.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { identifyRole } from '../declared/identify-writer.ts';
 import { snapshotPrefix } from '../quota/prefixes.ts';
-import { metadataOf } from '../registry/metadata-of.ts';
+import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
@@ -51,6 +51,5 @@ function countOthers({ object, place }: AdmissionRequest, { quotas }: WriteDeps)
 }
 
 function withoutLabel(object: JsonObject): JsonObject {
-  const { labels: { [temporaryLabel]: _removed, ...labels } = {}, ...metadata } = metadataOf(object);
-  return { ...object, metadata: Object.keys(labels).length === 0 ? metadata : { ...metadata, labels } };
+  return withMetadata(object, withoutTemporaryLabel(metadataOf(object)));
 }

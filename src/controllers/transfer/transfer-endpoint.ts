@@ -1,5 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
+import { withoutTemporaryLabel } from '../../api/capture/build-capture.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
@@ -37,6 +38,7 @@ export class TransferEndpoint {
   /** The side's location for messages: "here", "in namespace shop" or "in cluster paris". */
   readonly where: string;
   readonly #api: ClusterApi;
+  readonly #isLinked: boolean;
   readonly #namespace: string;
   readonly #signal: AbortSignal;
 
@@ -50,6 +52,7 @@ export class TransferEndpoint {
     const local = isLocalTarget ? `in namespace ${namespace}` : 'here';
     this.where = link === undefined ? local : `in cluster ${link}`;
     this.#api = link === undefined ? clusters.own : clusters.linked(link);
+    this.#isLinked = link !== undefined;
     this.#namespace = namespace;
     this.#signal = signal;
   }
@@ -123,7 +126,9 @@ export class TransferEndpoint {
     object: Omit<T, 'apiVersion' | 'kind'>,
   ): Promise<T> {
     const { apiVersion, kind } = resource;
-    const metadata = { ...object.metadata, namespace: this.#namespace };
+    // The other cluster decides what its quotas leave out. It refuses this label from a link that may only read.
+    const given = this.#isLinked ? withoutTemporaryLabel(object.metadata) : object.metadata;
+    const metadata = { ...given, namespace: this.#namespace };
     return this.#ask(
       this.#api.create(resource, { ...object, apiVersion, kind, metadata } as T, this.#signal),
     ); // all fields are set

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { namespaces } from '../../../src/api/builtin.ts';
+import { buildCapture, isTemporarySnapshot } from '../../../src/api/capture/build-capture.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import { failoverTargetAnnotation } from '../../../src/api/link/failover.ts';
 import {
@@ -11,6 +12,7 @@ import {
   transferLabel,
 } from '../../../src/api/link/replica.ts';
 import { standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
+import { TransferEndpoint } from '../../../src/controllers/transfer/transfer-endpoint.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
@@ -213,6 +215,23 @@ describe('apiserver: who may use a cluster link, and what a standby namespace ac
     assert.equal(await remove('bern', own), 403);
     assert.equal(await remove('oslo', own), 200);
     assert.equal(await remove('paris', 'e'), 200);
+  });
+
+  it('takes the snapshot of a Transfer for a cluster that may only fetch, and marks it as temporary', async () => {
+    await create(admin, 'instances', 'pulled', { image: 'busybox' });
+    const user = { name: 'system:link:oslo', groups: [] };
+    const connectInside = () => server.server.connectInside(user);
+    using api = createClusterApi({ server: server.url, ...server.adminTls, connectInside });
+    const source = new TransferEndpoint({ own: api, linked: () => api }, 'home', 'shop', neverAborted);
+    const pass = {
+      purpose: 'transfer',
+      id: '0123456789ab',
+      owner: 'run',
+      namespace: 'shop',
+      nowMs: Date.now(),
+    } as const;
+    const taken = await source.create(snapshots, buildCapture(pass, { kind: 'Instance', name: 'pulled' }));
+    assert(isTemporarySnapshot(taken.metadata));
   });
 
   it('records the time of each demotion, which no client can set', async () => {
