@@ -77,6 +77,7 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
     for (const [name, patch] of [
       ['after.copy-one', { spec: { expiresAt: null } }],
       ['after.copy-one', { metadata: { labels: { [temporaryLabel]: null } } }],
+      ['after.copy-one', { metadata: { finalizers: ['example.org/ever'] } }],
       ['after.rollout-one', { metadata: { labels: { 'muster.dev/rollout-of': null } } }],
     ])
       await assert.rejects(
@@ -85,7 +86,9 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
       );
   });
 
-  it('are limited for each disk when users can request them', async () => {
+  it('are limited for each existing disk when users can request them', async () => {
+    await assert.rejects(take('operation', 'export', 'busy'), /exceeded quota/);
+    await apis.user.create(instances, buildInstance('busy'), neverAborted);
     for (let count = 0; count < maxTemporarySnapshotsPerDisk; count += 1)
       await take('operation', 'export', 'busy', `n${count}`);
     await assert.rejects(take('operation', 'export', 'busy'), /exceeded quota/);
