@@ -5,6 +5,7 @@ import { commitStatus, type AgentTools } from '../agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { RecordStore } from '../record-store.ts';
+import type { ListingFreshness } from '../storage/driver.ts';
 import { nameStandbySlotVolume } from './name-standby-slot-volume.ts';
 import { describeDisk, idOfRecord, isRoundKept, type StandbyRecord } from './standby-records.ts';
 
@@ -19,7 +20,7 @@ export type AuditCopy = (
   signal: AbortSignal,
 ) => Promise<'Reported' | 'Unchanged' | 'Unknown'>;
 
-/** All copies are audited at the same time, and share one listing of each pool. */
+/** Copies are audited at the same time, and share one listing of each pool. A healing accepts no answer that is late. */
 const listingMs = 2_000;
 
 /** Looks for the standby copy that the status places on this member. Withdraws it if a disk is missing, and answers a check. */
@@ -30,14 +31,15 @@ export function createCopyAuditor(deps: AuditDeps): AuditCopy {
   async function has(
     pool: string,
     volume: string,
-    mayBeCached: boolean,
+    freshness: ListingFreshness,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const known = listings.get(pool);
+    const key = `${freshness} ${pool}`;
+    const known = listings.get(key);
     const atMs = clock.monotonicMs();
-    if (mayBeCached && known?.volumes.has(volume) === true && atMs - known.atMs < listingMs) return true;
-    const volumes = new Set(await disks.list(pool, signal));
-    listings.set(pool, { atMs, volumes });
+    if (known?.volumes.has(volume) === true && atMs - known.atMs < listingMs) return true;
+    const volumes = new Set(await disks.list(pool, signal, freshness));
+    listings.set(key, { atMs, volumes });
     return volumes.has(volume);
   }
 
@@ -51,7 +53,8 @@ export function createCopyAuditor(deps: AuditDeps): AuditCopy {
       const disk = describeDisk(stored, copied);
       const slot = nameStandbySlotVolume(disk, copy.serial);
       if (!isRoundKept(await records.get(idOfRecord(disk)), copy)) return disk;
-      if (!(await has(disk.pool, slot, standby?.check === undefined, signal))) return disk;
+      if (!(await has(disk.pool, slot, standby?.check === undefined ? 'recent' : 'current', signal)))
+        return disk;
     }
     return undefined;
   }

@@ -14,7 +14,7 @@ const copy = { serial: 5, at, volumes: [{ name: 'data', uid: 'v', pool: 'slow' }
 
 describe('hostagent/standby/audit-copy', () => {
   const unavailable = () => Promise.reject(new HostError('Unavailable', 'its disk is not mounted'));
-  for (const [title, { record = {}, lostPool, list, standby, member = 'a' }, want] of [
+  for (const [title, { record = {}, lostPool, isCached, list, standby, member = 'a' }, want] of [
     ['confirms a copy that is there', {}, 'confirmed'],
     ['confirms it while the next round is written', { record: { receiving: 6 } }, 'confirmed'],
     [
@@ -29,6 +29,7 @@ describe('hostagent/standby/audit-copy', () => {
     ],
     ['withdraws it without its root disk', { lostPool: 'local' }, 'withdrawn'],
     ['withdraws it without a volume', { lostPool: 'slow' }, 'withdrawn'],
+    ['withdraws it although a cached listing has it', { lostPool: 'local', isCached: true }, 'withdrawn'],
     ['withdraws it on a new host', { record: null }, 'withdrawn'],
     ['withdraws it if it has been overwritten', { record: { serial: 7, doneAt: check } }, 'withdrawn'],
     ['withdraws it if it is being overwritten', { record: { serial: 6, receiving: 7 } }, 'withdrawn'],
@@ -39,10 +40,12 @@ describe('hostagent/standby/audit-copy', () => {
       const status = { member, standby: { member: 'b', pool: 'local', copy, check, ...standby } };
       const stored = buildInstance('db', { uid: 'u', resourceVersion: '1', status });
       const disks = listCopiedDisks(stored, copy).map((disk) => describeDisk(stored, disk));
-      const listSlots = (pool) =>
+      const listSlots = (pool, _signal, freshness) =>
         Promise.resolve(
           disks
-            .filter((one) => one.pool === pool && pool !== lostPool)
+            .filter(
+              (one) => one.pool === pool && (pool !== lostPool || (isCached && freshness !== 'current')),
+            )
             .map((one) => nameStandbySlotVolume(one, 5)),
         );
       const clusterApi = new MemoryClusterApi([stored]);

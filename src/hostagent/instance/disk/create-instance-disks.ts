@@ -4,7 +4,7 @@ import type { ImageStore } from '../../image/image-store.ts';
 import type { Jobs, ReportProgress } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
 import type { StandbyBases } from '../../standby/standby-bases.ts';
-import type { PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
+import type { ListingFreshness, PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
 import type { IdRangeAllocator } from '../../storage/id-range-allocator.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
 import { explainMissingPool, listVolumesWithData, planVolumeRemoval } from '../../storage/plan.ts';
@@ -118,9 +118,13 @@ export function createInstanceDisks({
     return { kind: 'remote', open: () => ({ source, [Symbol.dispose]: () => undefined }) };
   }
 
-  async function look({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<PoolObservation> {
+  async function look(
+    { driver, pool }: LocatedPool,
+    signal: AbortSignal,
+    freshness: ListingFreshness = 'recent',
+  ): Promise<PoolObservation> {
     try {
-      const observed = await driver.observe(pool, signal, 'recent');
+      const observed = await driver.observe(pool, signal, freshness);
       const missing = explainMissingPool(pool, observed);
       // If the pool's disk is not mounted, its empty volume list does not mean that the volumes are gone.
       if (missing !== undefined) throw new HostError('Unavailable', missing);
@@ -373,8 +377,8 @@ export function createInstanceDisks({
     has: async (pool, volume, signal) =>
       (await look(await requirePlace(pool), signal)).volumes.some(({ name }) => name === volume),
 
-    list: async (pool, signal) =>
-      (await look(await requirePlace(pool), signal)).volumes.map(({ name }) => name),
+    list: async (pool, signal, freshness) =>
+      (await look(await requirePlace(pool), signal, freshness)).volumes.map(({ name }) => name),
 
     async locate(volume, signal) {
       const { reached } = await lookAround(await records.list(), signal);

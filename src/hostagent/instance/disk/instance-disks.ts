@@ -4,6 +4,7 @@ import type { StoredImage } from '../../image/image-store.ts';
 import type { JobRequest, ReportProgress } from '../../jobs.ts';
 import type {
   ArchiveMode,
+  ListingFreshness,
   PoolUsage,
   SnapshotRef,
   StorageStep,
@@ -72,7 +73,7 @@ export interface InstanceDisks {
   /** Whether the pool has the volume. Does not attach it. */
   has(pool: string, volume: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the names of the pool's volumes. */
-  list(pool: string, signal: AbortSignal): Promise<readonly string[]>;
+  list(pool: string, signal: AbortSignal, freshness: ListingFreshness): Promise<readonly string[]>;
   /** Returns the reachable pool that has the volume. */
   locate(volume: string, signal: AbortSignal): Promise<string | undefined>;
   measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;
