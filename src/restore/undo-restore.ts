@@ -9,7 +9,7 @@ import { instances, operations, snapshots, storageVolumes } from '../api/generat
 import { buildRunPatch } from '../api/instance/run-patch.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
-import { isClaimedBy, listClaimed, releaseClaims } from './apply/claim-instances.ts';
+import { isClaimedBy, stopClaimed, releaseClaims } from './apply/claim-instances.ts';
 import { revertDisk } from './apply/overwrite-disks.ts';
 import { describeItems, finishItem, removeUpload } from './apply/restore-into-existing-objects.ts';
 import { poll, read } from './client.ts';
@@ -39,11 +39,7 @@ export async function undoRestore(
   try {
     for (const entry of entries) await revertDisk(job, entry);
   } catch (error) {
-    // Stop the instances through their specs, because the claims end when the restore is deleted, and the user may
-    // still want to repair the disks then.
-    for (const instance of await listClaimed(job))
-      if (instance.status?.claim?.keepsStopped === true)
-        await patch(own, instances, instance, buildRunPatch(instance, false));
+    await stopClaimed(job);
     throw error;
   }
   await deleteMarked(job, snapshots);

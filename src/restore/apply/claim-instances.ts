@@ -121,6 +121,13 @@ export async function listClaimed(job: RestoreJob): Promise<readonly Instance[]>
   return (await listCreatedOrClaimedObjects(job, instances)).filter((one) => isClaimedBy(job, one));
 }
 
+/** Stops what the restore keeps stopped through the specs too, for disks that need a repair after its claims have ended. */
+export async function stopClaimed(job: RestoreJob): Promise<readonly Instance[]> {
+  const held = (await listClaimed(job)).filter(({ status }) => status?.claim?.keepsStopped === true);
+  for (const instance of held) await patch(job.own, instances, instance, buildRunPatch(instance, false));
+  return held;
+}
+
 /**
  * Releases the restore's claims. It first lets the instances run and waits for their members, because the next holder
  * would mistake a stale report for a permanent hold.

@@ -22,7 +22,7 @@ import {
 } from '../plan/restore-plan.ts';
 import { type RestoreJob, listExistingObjects, patch, remove, update } from '../restore-job.ts';
 import { consumeItem, trashNamespaceClient } from '../sources/trash-items.ts';
-import { keepStopped } from './claim-instances.ts';
+import { keepStopped, stopClaimed } from './claim-instances.ts';
 import { readAffectedInstances, requireUnchanged } from './overwrite-disks.ts';
 import { awaitSnapshots, recreateSnapshot } from './take-from-trash.ts';
 
@@ -70,10 +70,16 @@ export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): P
   }
   const failed: string[] = [];
   for (const swap of swaps) if (!(await finishSwap(job, swap))) failed.push(swap.subject.metadata.name);
+  const stopped = failed.length > 0 && failed.length < swaps.length ? await stopClaimed(job) : [];
   for (const { subject } of swaps) await awaitSnapshots(job, subject);
-  return failed.map(
-    (name) => `${name} lost its member or was deleted during the swap, and its item stays in the trash`,
-  );
+  return [
+    ...failed.map(
+      (name) => `${name} lost its member or was deleted during the swap, and its item stays in the trash`,
+    ),
+    ...stopped.map(
+      ({ metadata }) => `${metadata.name} stays stopped, because its disks may be of different times`,
+    ),
+  ];
 }
 
 function nameSwap({ restore }: RestoreJob): string {
