@@ -1,18 +1,23 @@
 import assert from 'node:assert/strict';
-import { buildCapture, capturePurposes, temporaryLabel } from '../../../src/api/capture/build-capture.ts';
+import {
+  buildCapture,
+  capturePurposes,
+  temporaryLabel,
+  type CaptureName,
+} from '../../../src/api/capture/build-capture.ts';
 import { resourceQuotas } from '../../../src/api/builtin.ts';
 import { instances, restrictions, snapshots } from '../../../src/api/generated/resources.ts';
 import { controllersGroup, mastersGroup } from '../../../src/api/names.ts';
 import { operationUserExtraKey } from '../../../src/api/operation.ts';
 import { maxTemporarySnapshotsPerDisk } from '../../../src/apiserver/admission/temporary-snapshot.ts';
-import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
 import { buildInstance, neverAborted } from '../../support/build-objects.ts';
 
 describe("Muster's own snapshots and standby copies, under a tenant's limits", () => {
   const namespace = 'default';
-  const apis = {};
-  let server;
+  const apis: Record<string, ClusterApiConnection> = {};
+  let server: TestApiServer;
 
   before(async () => {
     server = await startTestApiServer();
@@ -35,11 +40,11 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
     );
   });
   after(async () => {
-    for (const api of Object.values(apis)) api.close();
+    for (const api of Object.values(apis)) await api.close();
     await server.close();
   });
 
-  const take = (role, purpose, disk, id = 'one') =>
+  const take = (role: string, purpose: CaptureName['purpose'], disk: string, id = 'one') =>
     apis[role].create(
       snapshots,
       buildCapture(
@@ -48,7 +53,9 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
       ),
       neverAborted,
     );
-  const own = Object.keys(capturePurposes).filter((purpose) => purpose !== 'schedule');
+  const own = (Object.keys(capturePurposes) as CaptureName['purpose'][]).filter(
+    (purpose) => purpose !== 'schedule',
+  );
 
   it('take no place that the tenant needs, and are taken when the quota is full', async () => {
     for (const purpose of own) await take('controller', purpose, 'before');
@@ -79,7 +86,7 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
       ['after.copy-one', { metadata: { labels: { [temporaryLabel]: null } } }],
       ['after.copy-one', { metadata: { finalizers: ['example.org/ever'] } }],
       ['after.rollout-one', { metadata: { labels: { 'muster.dev/rollout-of': null } } }],
-    ])
+    ] as const)
       await assert.rejects(
         apis.user.mergePatch(snapshots, { namespace, name }, patch, {}, neverAborted),
         /exceeded quota/,
@@ -96,8 +103,9 @@ describe("Muster's own snapshots and standby copies, under a tenant's limits", (
 
   it('can be limited or forbidden by a Restriction, which allows them by default', async () => {
     const metadata = { namespace, name: 'default' };
-    const restrict = (spec) => apis.user.mergePatch(restrictions, metadata, { spec }, {}, neverAborted);
-    const create = (name, everySeconds) =>
+    const restrict = (spec: object) =>
+      apis.user.mergePatch(restrictions, metadata, { spec }, {}, neverAborted);
+    const create = (name: string, everySeconds: number) =>
       apis.user.create(instances, buildInstance(name, { spec: { standby: { everySeconds } } }), neverAborted);
     await apis.user.create(
       restrictions,

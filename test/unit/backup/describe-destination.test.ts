@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict';
-import { describeDestination } from '../../../src/backup/points/describe-destination.ts';
+import { describeDestination, type Listing } from '../../../src/backup/points/describe-destination.ts';
 
 describe('backup/points/describe-destination', () => {
   const now = '2030-01-01T12:00:00Z';
   const ran = { lastRun: { id: 'one' }, lastComplete: { id: 'one' } };
-  const report = (status, listing) => describeDestination({ status }, listing, Date.parse(now));
-  const holding = (...ids) => ({ ids: new Set(ids), isRemote: false });
+  const report = (status: object, listing: Listing | string) =>
+    describeDestination({ status }, listing, Date.parse(now));
+  const holding = (...ids: string[]) => ({ ids: new Set(ids), isRemote: false });
 
   it('says nothing before the first run', () => {
     assert.deepEqual([report({}, holding()), report({}, 'no such directory')], [undefined, undefined]);
   });
 
   it('renews its time only about once an hour', () => {
-    const seenAfter = (seenAt) => report({ ...ran, destination: { seenAt } }, holding('one')).seenAt;
+    const seenAfter = (seenAt: string) => report({ ...ran, destination: { seenAt } }, holding('one')).seenAt;
     assert.deepEqual(['2030-01-01T11:30:00Z', '2030-01-01T11:00:00Z'].map(seenAfter), [
       '2030-01-01T11:30:00Z',
       now,

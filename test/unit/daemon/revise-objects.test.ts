@@ -41,7 +41,7 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
   it('leaves no standby copy, except one that a healing has promoted', () => {
     const standby = { member: 'b', pool: 'local', copy: { serial: 1, at: creationTimestamp } };
     const conditions = [{ type: 'StandbyFresh' }, { type: 'Healable' }, { type: 'Ready' }];
-    const restoreWith = (status) =>
+    const restoreWith = (status: object) =>
       restore('instances', buildInstance('db', { status: { standby, conditions, ...status } })).status;
     assert.deepEqual(restoreWith({ member: 'a' }), { member: 'a', conditions: [{ type: 'Ready' }] });
     assert.deepEqual(

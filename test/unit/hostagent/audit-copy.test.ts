@@ -9,12 +9,22 @@ import { buildInstance, neverAborted } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
-const [at, check] = ['2030-01-01T00:00:00Z', '2030-01-01T01:00:00Z'];
+const at = '2030-01-01T00:00:00Z';
+const check = '2030-01-01T01:00:00Z';
 const copy = { serial: 5, at, volumes: [{ name: 'data', uid: 'v', pool: 'slow' }] };
+
+interface Differences {
+  record?: object | null;
+  lostPool?: string;
+  isCached?: boolean;
+  list?: () => Promise<string[]>;
+  standby?: object;
+  member?: string;
+}
 
 describe('hostagent/standby/audit-copy', () => {
   const unavailable = () => Promise.reject(new HostError('Unavailable', 'its disk is not mounted'));
-  for (const [title, { record = {}, lostPool, isCached, list, standby, member = 'a' }, want] of [
+  const cases: [string, Differences, 'confirmed' | 'unanswered' | 'withdrawn'][] = [
     ['confirms a copy that is there', {}, 'confirmed'],
     ['confirms it while the next round is written', { record: { receiving: 6 } }, 'confirmed'],
     [
@@ -35,12 +45,13 @@ describe('hostagent/standby/audit-copy', () => {
     ['withdraws it if it is being overwritten', { record: { serial: 6, receiving: 7 } }, 'withdrawn'],
     ['says nothing while a pool cannot be read', { list: unavailable }, 'unanswered'],
     ['leaves a copy alone that a healing has promoted', { lostPool: 'local', member: 'b' }, 'unanswered'],
-  ])
+  ];
+  for (const [title, { record = {}, lostPool, isCached = false, list, standby, member = 'a' }, want] of cases)
     it(title, async () => {
       const status = { member, standby: { member: 'b', pool: 'local', copy, check, ...standby } };
       const stored = buildInstance('db', { uid: 'u', resourceVersion: '1', status });
       const disks = listCopiedDisks(stored, copy).map((disk) => describeDisk(stored, disk));
-      const listSlots = (pool, _signal, freshness) =>
+      const listSlots = (pool: string, _signal: AbortSignal, freshness?: string) =>
         Promise.resolve(
           disks
             .filter(

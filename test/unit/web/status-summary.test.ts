@@ -66,7 +66,7 @@ describe('api/status-summary: protection that was asked for and is missing', () 
     ['a volume over its size', 'StorageVolume', {}, 'OverSize', 'OverSize', {}, 0, true],
     ['a refused snapshot', 'Instance', {}, 'SnapshotsTaken', 'SnapshotRefused', {}, 0, true],
     ['a failed snapshot of a volume', 'StorageVolume', {}, 'SnapshotsTaken', 'SnapshotFailed', {}, 0, true],
-  ])
+  ] as const)
     it(`${title} is ${want ? 'a' : 'no'} problem`, () => {
       const missing = {
         type,

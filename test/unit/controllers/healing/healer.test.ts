@@ -123,11 +123,11 @@ describe('controllers/healing/healer', () => {
     const copied = {
       standby: { member: 'b', pool: 'local', copy: { serial: 1, at: '1999-01-01T00:00:00Z' } },
     };
-    const evaluateHealable = ({ status }) =>
-      status.standby.copy === undefined
+    const evaluateHealable = ({ status }: Instance) =>
+      status?.standby?.copy === undefined
         ? { status: 'False', reason: 'NoStandby', message: 'none' }
         : { status: 'True', reason: 'HasStandby', message: '' };
-    const confirm = ({ check }) => ({ copy: { seenAt: check } });
+    const confirm = ({ check }: { check?: string }) => ({ copy: { seenAt: check } });
 
     it('heals only after their member has found them', async () => {
       const lead = openCluster({ evaluateHealable }, copied);

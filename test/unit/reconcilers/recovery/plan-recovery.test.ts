@@ -13,10 +13,10 @@ import {
 import { buildRecoveryFacts } from '../../../support/controllers/recovery-facts.ts';
 
 const nowMs = Date.parse('2030-01-10T00:00:00Z');
-const ago = (minutes) => formatTimestamp(nowMs - minutes * 60_000);
+const ago = (minutes: number) => formatTimestamp(nowMs - minutes * 60_000);
 const data = buildVolume('data');
-const withOffline = (offline) => ({
-  getMember: (name) =>
+const withOffline = (offline: string) => ({
+  getMember: (name: string) =>
     buildMember(
       name,
       name === offline ? { status: { conditions: [buildCondition('Online', { status: 'False' })] } } : {},
@@ -67,7 +67,7 @@ describe('reconcilers/recovery: a standby copy', () => {
       ['a'],
       'Incomplete False',
     ],
-  ])
+  ] as const)
     it(title, () => {
       const instance = buildInstance('db', {
         spec: { standby: { everySeconds: 21_600 } },
@@ -87,7 +87,7 @@ describe('reconcilers/recovery: a standby copy', () => {
     });
 
   it('is checked before it stops counting, and once at a time', () => {
-    const ask = (minutes, check) =>
+    const ask = (minutes: number, check?: string) =>
       withCheck(
         { member: 'b', pool: 'local', check, copy: { serial: 1, at: ago(minutes) } },
         routineCheckMs,
@@ -104,7 +104,7 @@ describe('reconcilers/recovery: a backup', () => {
 
   /** The instance was renamed after both backups. The older one is whole, and in a bucket. */
   function choose({ items = [root, volume], to = '/backups', member = 'b', destination = seen, facts = {} }) {
-    const point = (name, minutes, held) => ({
+    const point = (name: string, minutes: number, held: readonly object[]) => ({
       metadata: { name, namespace: 'default' },
       spec: { schedule: name, takenAt: ago(minutes), items: held },
     });
@@ -163,6 +163,6 @@ describe('reconcilers/recovery: a backup', () => {
       { destination: { seenAt: ago(1_441) } },
       /^older, .* not seen/,
     ],
-  ])
+  ] as const)
     it(title, () => assert.match(choose(differences), want));
 });

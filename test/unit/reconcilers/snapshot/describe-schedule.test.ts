@@ -4,7 +4,7 @@ import { buildCondition, buildInstance } from '../../../support/build-objects.ts
 
 describe('reconcilers/snapshot/describe-schedule', () => {
   const refused = [buildCondition('SnapshotsTaken', { status: 'False', reason: 'SnapshotRefused' })];
-  const snapshot = (name, reason, creationTimestamp = '2025-01-01T00:00:00Z') => ({
+  const snapshot = (name: string, reason: string, creationTimestamp = '2025-01-01T00:00:00Z') => ({
     metadata: { name: `db.${name}`, creationTimestamp },
     spec: { of: { kind: 'Instance', name: 'db' } },
     status: { conditions: [buildCondition('Ready', { reason })] },
@@ -45,7 +45,7 @@ describe('reconcilers/snapshot/describe-schedule', () => {
       [snapshot('auto-1', 'Failed'), snapshot('auto-2', 'Taken'), snapshot('own', 'Failed')],
       undefined,
     ],
-  ])
+  ] as const)
     it(title, () => {
       const source = buildInstance('db', { spec: { snapshots: { schedule } }, status: { conditions } });
       assert.equal(describeSchedule(source, attempt, snapshots)?.reason, want);
