@@ -24,6 +24,7 @@ export function buildScene(gitServer: string): readonly object[] {
       gitServers: [gitServer],
       trash: { retentionHours: 24 },
     }),
+    build('StoragePool', 'second', { driver: 'dir' }),
     build('Network', 'net', {
       type: 'bridge',
       bridge: { mode: 'vxlan' },

@@ -18,6 +18,8 @@ export const declare = defineAction({
     const { observer, world } = run;
     const existing = [kinds.members, kinds.storagePools, kinds.images, kinds.backupSchedules]
       .flatMap((resource) => observer.list(resource as typeof kinds.members))
+      // That pool is in the scene.
+      .filter(({ metadata }) => metadata.name !== 'second')
       .map(({ kind, metadata, spec }) => build(kind, metadata.name, spec));
     const labels = { [replicaModeLabel]: 'leader' };
     const manifests = new Manifests(run, tool, [
