@@ -1,4 +1,5 @@
 import { systemClock } from '../../../src/base/clock.ts';
+import { raceWithAbort } from '../../../src/base/race-with-abort.ts';
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { Consensus } from '../../../src/consensus/consensus.ts';
 import type { MemberReportHandler } from '../../../src/consensus/peer/leader-reports.ts';
@@ -82,7 +83,10 @@ export class Replica {
       const { leader } = this.#raft;
       if (leader === undefined || this.target === undefined || leader.#takeReport === undefined)
         throw new ConsensusError('NotLeader', 'sending a report');
-      return leader.#takeReport(this.name, JSON.parse(JSON.stringify(report)));
+      // The handler's timers belong to the leader, and must outlive this member.
+      const take = leader.#takeReport;
+      const taken = leader.daemon.run(() => take(this.name, JSON.parse(JSON.stringify(report))));
+      return raceWithAbort(taken, signal);
     },
     serve: (take) => {
       this.#takeReport = take;
