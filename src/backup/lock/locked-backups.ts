@@ -14,6 +14,7 @@ import { groupAgreeingLists } from './compare-lists.ts';
 import { describeConflict, parallelRequests, readClaims, type ReadList } from './read-claims.ts';
 import { createLockEndReader, type ReadLockEnd } from './read-lock-ends.ts';
 import {
+  type LockedFile,
   type StoredVersionList,
   findVersionLists,
   versionListDirectory,
@@ -121,12 +122,11 @@ export async function findExpiredBackup(
 ): Promise<LockedBackup | undefined> {
   if (versions === undefined) return undefined;
   const stored = await findVersionLists(versions, signal).catch(() => []);
-  return openThroughLists(
-    versions,
-    await readListsWith(versions, stored.toReversed(), id, signal),
-    id,
-    signal,
-  );
+  const lists = await readListsWith(versions, stored.toReversed(), id, signal);
+  const groups = groupAgreeingLists(lists, id);
+  if (groups.length > 1) throw new Error(describeConflict(id, groups));
+  // An older list may name versions that are gone.
+  return openThroughLists(versions, lists.slice(0, 1), id, signal);
 }
 
 export function throwIfTamperingSuspected({ suspicion }: BackupListing): void {
@@ -136,7 +136,7 @@ export function throwIfTamperingSuspected({ suspicion }: BackupListing): void {
     );
 }
 
-/** Reads through the first of the lists. Without `warn`, nobody is told the end of the lock, so it is not read. */
+/** Reads through all the lists, because a false one may just omit files. Without `warn`, nobody is told the end of the lock, so it is not read. */
 async function openThroughLists(
   versions: VersionedStore,
   lists: readonly ReadList[],
@@ -146,12 +146,20 @@ async function openThroughLists(
 ): Promise<LockedBackup | undefined> {
   const groups = groupAgreeingLists(lists, id);
   if (groups.length > 1) throw new Error(describeConflict(id, groups));
-  const first = groups[0]?.[0];
   const label = await describeBackup(id, groups, warn && createLockEndReader(versions, signal, warn));
-  if (first === undefined || label === undefined) return undefined;
-  const { digest, files } = await readVersionList(versions, first.stored, signal);
-  if (digest !== first.digest) throw new Error(`${first.stored.path} has changed while it was read`);
-  return { label, backupStore: openStoreAtVersions(versions, files) };
+  if (label === undefined) return undefined;
+  const byPath = new Map<string, LockedFile>();
+  for (const list of groups.flat()) {
+    const { digest, files } = await readVersionList(
+      versions,
+      list.stored,
+      signal,
+      ({ path }) => !byPath.has(path),
+    );
+    if (digest !== list.digest) throw new Error(`${list.stored.path} has changed while it was read`);
+    for (const file of files) byPath.set(file.path, file);
+  }
+  return { label, backupStore: openStoreAtVersions(versions, [...byPath.values()]) };
 }
 
 async function readListsWith(

@@ -28,6 +28,15 @@ async function deleteSnapshots(backupStore: BackupStore, { repository = '' }: Ba
   return files.map(({ path }) => `${directory}/${path}`);
 }
 
+/** MinIO takes an object's time from this header. */
+function writeBackdated(place: string, access: BucketAccess): BackupStore['write'] {
+  const headers = { 'x-minio-source-mtime': new Date(Date.now() - 60_000).toISOString() };
+  return async (directory, file, chunks) => {
+    const request = { method: 'PUT', headers, body: await buffer(chunks) };
+    assert((await createS3Fetch(access, signal)(`${place}/${directory}/${file}`, request)).ok);
+  };
+}
+
 /** What holds after the bucket's credentials were misused. `plain` is a destination on the same server. */
 export function describeTamperedLocks(
   server: () => { readonly plain: string; readonly access: BucketAccess },
@@ -62,12 +71,7 @@ export function describeTamperedLocks(
     const label = await writeBackup(backupStore, 'genuine', full);
     const { versionList } = await lockBackup(backupStore, label);
     const { digest: listDigest = '' } = versionList;
-    // MinIO takes an object's time from this header.
-    const headers = { 'x-minio-source-mtime': new Date(Date.now() - 60_000).toISOString() };
-    const write: BackupStore['write'] = async (directory, file, chunks) => {
-      const request = { method: 'PUT', headers, body: await buffer(chunks) };
-      assert((await createS3Fetch(access, signal)(`${place}/${directory}/${file}`, request)).ok);
-    };
+    const write = writeBackdated(place, access);
     const forged = await writeBackup(backupStore, 'forged!', { ...label, state: 'Unfinished' });
     const other = (await lockBackup({ ...backupStore, write }, forged, { lockDays: 2 })).versionList;
 
@@ -94,6 +98,21 @@ export function describeTamperedLocks(
       readAsUser({ listDigest: `sha256:${'0'.repeat(64)}` }),
       /no version list .* has the digest/,
     );
+  });
+
+  it('reads a backup although the oldest list omits its data', async () => {
+    const { place, access, backupStore, versions, readAsUser } = await open('omitted');
+    const label = await writeBackup(backupStore, 'whole');
+    const { versionList } = await lockBackup(backupStore, label);
+    const content = await readVersionList(
+      versions,
+      { ...versionList, versionId: versionList.versionID },
+      signal,
+    );
+    const files = content.files.filter(({ path }) => !path.includes('/data/'));
+    const write = writeBackdated(place, access);
+    await writeVersionList({ ...backupStore, write }, 'false', { ...content, files }, signal);
+    assert.equal(await readAsUser({ id: label.id }), 'whole');
   });
 
   it('shows the end of a lock as the server has it, whatever a list claims', async () => {
