@@ -98,7 +98,7 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
   return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
 }
 
-/** The member that holds a standby copy reports on it, and clears `former` once it has its first copy. The former one vouches for its own. */
+/** The member that holds a standby copy reports on it, and clears `former` once it has its first copy. */
 function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const [before, after] = [stored, object].map(({ status }) => {
     const {
@@ -114,8 +114,19 @@ function isStandbyReport(member: string, stored: JsonObject, object: JsonObject)
   });
   const [was, is] = [stored, object].map((one) => valueAt(one, ['status', 'standby', 'former']));
   if (is !== undefined && !isDeepStrictEqual(was, is)) return false;
-  const holders = [before?.standby['member'], valueAt(was, ['member'])];
-  return holders.includes(member) && isDeepStrictEqual(before, after);
+  if (!isDeepStrictEqual(before, after)) return false;
+  return (
+    before?.standby['member'] === member || (valueAt(was, ['member']) === member && isAudit(stored, object))
+  );
+}
+
+/** The former member of a standby copy may only confirm or withdraw the copy that it still has. */
+function isAudit(stored: JsonObject, object: JsonObject): boolean {
+  const [before, after] = [stored, object].map((one) => {
+    const { copy, next } = asObject(valueAt(one, ['status', 'standby']));
+    return { next, copy: copy && { ...asObject(copy), seenAt: undefined } };
+  });
+  return isDeepStrictEqual(after, after?.copy === undefined ? { ...before, copy: undefined } : before);
 }
 
 /** The target of a move into a shared pool may claim an unclaimed spare disk, and the member that holds it may release it. */

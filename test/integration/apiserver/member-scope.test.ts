@@ -90,6 +90,7 @@ describe('apiserver: who may change what', () => {
   const keptBy = (member: string) => ({ standby: { member, pool: 'local' } });
   const spareOf = (member: string) => ({ spareDisk: { member, pool: 'common' } });
   const intoPool = { move: { to: 'n1', reason: 'Requested', phase: 'Copying', pool: 'common' } };
+  const formerlyKept = { standby: { ...keptBy('n3').standby, former: keptBy('n1').standby, copy } };
   const ofOthers = [
     ['a target claim the spare disk', intoPool, spareOf('n1'), 200],
     ['it take the claim of another', { ...intoPool, ...spareOf('n3') }, spareOf('n1'), 403],
@@ -104,6 +105,10 @@ describe('apiserver: who may change what', () => {
     ],
     ['a member report its standby copy', keptBy('n1'), { standby: { copy } }, 200],
     ['a member report the progress of its copy', keptBy('n1'), { standby: { progress: '1 GiB' } }, 200],
+    ['the former member confirm its copy', formerlyKept, { standby: { copy: { seenAt: copy.at } } }, 200],
+    ['the former member withdraw its copy', formerlyKept, { standby: { copy: null, former: null } }, 200],
+    ['the former member report a newer copy', formerlyKept, { standby: { copy: { serial: 2 } } }, 403],
+    ['the former member request a copy', formerlyKept, { standby: { next: copy } }, 403],
     ['it report that of another', keptBy('n3'), { standby: { copy } }, 403],
     ['it take the instance that it has a copy of', keptBy('n1'), { member: 'n1' }, 403],
     [
