@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { HealingSettings } from '../../api/defaults.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -27,7 +28,7 @@ import {
 } from '../../reconcilers/healing/rescue.ts';
 import type { FindPlacement } from '../../reconcilers/placement/place.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
-import { healingCheckMs, measureUnseenMs, withCheck } from '../../reconcilers/recovery/standby-check.ts';
+import { healingCheckMs, measureUnseenMs } from '../../reconcilers/recovery/standby-check.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { ClusterView } from '../views/cluster-view.ts';
@@ -72,6 +73,8 @@ export class Healer {
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
   /** For each member in the state `Fencing`, the time since which another member has been waiting for it. */
   readonly #fencingSinceMs = new Map<string, number>();
+  /** For each member that is offline, the instances whose standby copies this leader has asked about. */
+  readonly #checked = new Map<string, Set<string>>();
 
   constructor(deps: HealerDeps) {
     this.#deps = deps;
@@ -90,7 +93,10 @@ export class Healer {
       listOthers: () => listMembers().filter(({ metadata }) => metadata.name !== name),
     });
     const state = healing?.state;
-    if (!isMemberOffline(member)) this.#fencingSinceMs.delete(name);
+    if (!isMemberOffline(member)) {
+      this.#fencingSinceMs.delete(name);
+      this.#checked.delete(name);
+    }
     // A new state is stored before it is acted on.
     if (state !== member.status?.healing?.state) return this.#report(member, healing, signal);
     for (const one of cases) await this.#reconcileLease(one, state, signal);
@@ -201,14 +207,18 @@ export class Healer {
     { disk }: HealingTarget,
     signal: AbortSignal,
   ): Promise<number | undefined> {
-    const { standby } = instance.status ?? {};
+    const { member = '', standby } = instance.status ?? {};
     if (disk !== 'Standby' || standby === undefined || !this.#deps.checksStandbys()) return undefined;
     const nowMs = this.#deps.clock.now();
     if (standby.check !== undefined) return Math.abs(nowMs - Date.parse(standby.check));
-    if (measureUnseenMs(standby.copy, nowMs) <= healingCheckMs) return undefined;
-    await this.#change(instance, signal, ({ status }) => {
-      status.standby = withCheck(standby, healingCheckMs, nowMs);
+    // The time of a new copy is by its member's clock, so only the answer to a check counts.
+    const checked = this.#checked.get(member) ?? new Set();
+    if (checked.has(keyOf(instance)) && measureUnseenMs(standby.copy, nowMs) <= healingCheckMs)
+      return undefined;
+    const isAsked = await this.#change(instance, signal, ({ status }) => {
+      status.standby = { ...standby, check: formatTimestamp(nowMs) };
     });
+    if (isAsked) this.#checked.set(member, checked.add(keyOf(instance)));
     return 0;
   }
 

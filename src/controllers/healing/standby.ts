@@ -20,7 +20,7 @@ import {
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { planStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
 import { describeStandby } from '../../reconcilers/recovery/describe-standby.ts';
-import { routineCheckMs, withCheck } from '../../reconcilers/recovery/standby-check.ts';
+import { withRoutineCheck } from '../../reconcilers/recovery/standby-check.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { commitDraft } from '../commit-draft.ts';
@@ -123,7 +123,7 @@ async function reconcileStatus(
     standby && locateStandbyCopy(standby)?.member !== stored.status?.member && checksStandbys(clusterView);
   const status = {
     ...structuredClone(stored.status),
-    standby: isChecked ? withCheck(standby, routineCheckMs, nowMs) : standby,
+    standby: isChecked ? withRoutineCheck(standby, nowMs) : standby,
   };
   const draft = { ...stored, status };
   const verdict = askRecovery(clusterView, draft, nowMs).standby;

@@ -5,8 +5,8 @@ import type { Standby, StandbySync } from '../../api/healing/standby.ts';
 
 export const seenValidMs = 15 * 60_000;
 /** Leaves the member five minutes for its answer. A copy that is renewed more often needs no check. */
-export const routineCheckMs = 10 * 60_000;
-/** Shorter than the wait for a run lease, so that a healing relies on a check from after the failure. */
+const routineCheckMs = 10 * 60_000;
+/** A healing relies on an answer for this long. */
 export const healingCheckMs = 30_000;
 
 /** The clock of an earlier leader may have been ahead. */
@@ -14,9 +14,9 @@ export function measureUnseenMs(copy: StandbySync | undefined, nowMs: number): n
   return copy === undefined ? Infinity : Math.abs(nowMs - Date.parse(copy.seenAt ?? copy.at));
 }
 
-/** Asks the copy's member to look for it, unless it has done so within that time, or has been asked already. */
-export function withCheck(standby: Standby, withinMs: number, nowMs: number): Standby {
+/** Asks the copy's member to look for it, unless it has done so recently, or has been asked already. */
+export function withRoutineCheck(standby: Standby, nowMs: number): Standby {
   if (standby.copy === undefined) return { ...standby, check: undefined };
-  const isDue = standby.check === undefined && measureUnseenMs(standby.copy, nowMs) > withinMs;
+  const isDue = standby.check === undefined && measureUnseenMs(standby.copy, nowMs) > routineCheckMs;
   return isDue ? { ...standby, check: formatTimestamp(nowMs) } : standby;
 }

@@ -135,6 +135,12 @@ describe('controllers/healing/healer', () => {
       assert.match(await lead(45, confirm), /^bbb/);
     });
 
+    it("does not take a time from that member's clock for an answer", async () => {
+      const seenAt = new Date(new FakeClock().now() + 45_000).toISOString();
+      const standby = { ...copied.standby, copy: { ...copied.standby.copy, seenAt } };
+      assert.match(await openCluster({ evaluateHealable }, { standby })(100), /^aaa/);
+    });
+
     it('leaves an instance on its member if its copy is gone', async () => {
       const lead = openCluster({ evaluateHealable }, copied);
       assert.match(await lead(100, () => ({ copy: null })), /^aaa/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import { indexBackups } from '../../../../src/reconcilers/recovery/choose-backup.ts';
 import { planRecovery } from '../../../../src/reconcilers/recovery/plan-recovery.ts';
-import { routineCheckMs, withCheck } from '../../../../src/reconcilers/recovery/standby-check.ts';
+import { withRoutineCheck } from '../../../../src/reconcilers/recovery/standby-check.ts';
 import {
   buildCondition,
   buildInstance,
@@ -88,11 +88,8 @@ describe('reconcilers/recovery: a standby copy', () => {
 
   it('is checked before it stops counting, and once at a time', () => {
     const ask = (minutes: number, check?: string) =>
-      withCheck(
-        { member: 'b', pool: 'local', check, copy: { serial: 1, at: ago(minutes) } },
-        routineCheckMs,
-        nowMs,
-      ).check;
+      withRoutineCheck({ member: 'b', pool: 'local', check, copy: { serial: 1, at: ago(minutes) } }, nowMs)
+        .check;
     assert.deepEqual([ask(9), ask(11), ask(11, ago(1)), ask(-11)], [undefined, ago(0), ago(1), ago(0)]);
   });
 });
