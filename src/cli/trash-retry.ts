@@ -1,6 +1,6 @@
 // Repeating "trash restore --overwrite" undoes a swap. That is meant only if the user has seen the swap succeed, which the
 // cluster cannot know. So the command marks its Operation, and removes the mark when it reports the result.
-import { ignoreReasons } from '../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import { restoreDisksMissingReason } from '../api/cluster/backup.ts';
 import type { Operation, OperationSpec } from '../api/generated/operation.ts';
 import { operations } from '../api/generated/resources.ts';
@@ -19,6 +19,14 @@ import { followOperation } from './shared/run-operation.ts';
 /** Long enough for a retry after a weekend. */
 const unreportedSeconds = 7 * 86_400;
 const reportedSeconds = 3_600;
+
+/** A mark that the user cannot remove would turn each undo into a retry. The API authorizes before it looks for the object. */
+export function mayRemoveMark({ clusterApi, namespace, signal }: ClusterConnection): Promise<boolean> {
+  return clusterApi.mergePatch(operations, { namespace, name: 'none' }, {}, { isDryRun: true }, signal).then(
+    () => true,
+    (error: unknown) => !isApiError(error, 'Forbidden'),
+  );
+}
 
 export function markUnreported(operation: Operation): Operation {
   return {

@@ -29,7 +29,13 @@ import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { listInstancesOrVolumes } from './shared/list-instances-or-volumes.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import { followOperation } from './shared/run-operation.ts';
-import { listUnreported, markReported, markUnreported, resumeUnreported } from './trash-retry.ts';
+import {
+  listUnreported,
+  markReported,
+  markUnreported,
+  mayRemoveMark,
+  resumeUnreported,
+} from './trash-retry.ts';
 
 interface RestoreFlags {
   readonly instance?: string;
@@ -121,9 +127,10 @@ export async function restoreTrash(
     overwrite,
   };
   const superseded = overwrite === true ? await listUnreported(connection, target) : [];
+  const isMarked = overwrite === true && (await mayRemoveMark(connection));
   const create = (fields: typeof request): Promise<Operation> => {
     const operation = buildBackupOperation(namespace, fields, existing) as Operation; // the server generates its name
-    return clusterApi.create(operations, overwrite === true ? markUnreported(operation) : operation, signal);
+    return clusterApi.create(operations, isMarked ? markUnreported(operation) : operation, signal);
   };
   const created = await create(request).catch((error: unknown) => {
     // Release 0.4.0 does not know `withVolumes`, and says which volumes it leaves as they are.

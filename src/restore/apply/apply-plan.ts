@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
-import { images } from '../../api/generated/resources.ts';
+import { images, snapshots } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { buildTargetReference } from '../../api/operation.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
@@ -30,6 +30,13 @@ export async function dryRunPlan(job: RestoreJob, plan: RestorePlan): Promise<vo
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
     if (existing === undefined) await dryRunCreate(job.user, findResource(object), object);
   for (const planned of plan.instances) await replaceSpec(job, planned, true);
+  for (const planned of [...plan.volumes, ...plan.instances]) {
+    if (planned.existing === undefined || isSwapped(planned)) continue;
+    const of = buildTargetReference(planned.object);
+    const metadata = { name: nameRollbackSnapshot(job, of), namespace: job.user.namespace };
+    const rollback = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec: { of } };
+    await dryRunCreate(job.user, snapshots, rollback).catch(ignoreReasons('AlreadyExists', 'Conflict'));
+  }
 }
 
 /** Creates and overwrites the plan's objects. No instance starts before every disk is in place. Returns the success message. */

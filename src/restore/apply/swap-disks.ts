@@ -59,18 +59,23 @@ export async function prepareSwaps(job: RestoreJob, plan: RestorePlan): Promise<
 /** Has the members swap the disks, and then gives each object the snapshots of its item. Can be repeated. Returns the problems. */
 export async function finishSwaps(job: RestoreJob, entries: readonly Entry[]): Promise<readonly string[]> {
   const swaps: Swap[] = [];
+  const failed: string[] = [];
   for (const { kind, name, swap } of entries) {
-    const subject = swap && (await read(job.own, findResource<InstanceOrVolume>({ kind }), name));
-    if (swap === undefined || subject?.metadata.uid !== swap.uid) continue;
+    if (swap === undefined) continue;
+    const subject = await read(job.own, findResource<InstanceOrVolume>({ kind }), name);
+    if (subject?.metadata.uid !== swap.uid) {
+      failed.push(name);
+      continue;
+    }
     const found = await read(trashNamespaceClient(job), trashItems, swap.item);
     const item = found?.status?.reservedBy === job.restore.metadata.name ? found : undefined;
     const request = (seen: InstanceOrVolume) =>
       seen.status?.swap?.id === nameSwap(job) ? undefined : item && { status: buildRequest(job, seen, item) };
     swaps.push({ subject: await update(job.own, subject, request), item });
   }
-  const failed: string[] = [];
+  const total = swaps.length + failed.length;
   for (const swap of swaps) if (!(await finishSwap(job, swap))) failed.push(swap.subject.metadata.name);
-  const stopped = failed.length > 0 && failed.length < swaps.length ? await stopClaimed(job) : [];
+  const stopped = failed.length > 0 && failed.length < total ? await stopClaimed(job) : [];
   for (const { subject } of swaps) await awaitSnapshots(job, subject);
   return [
     ...failed.map(
