@@ -31,6 +31,7 @@ import type { StrayList } from '../instance/strays/stray-list.ts';
 import type { ReportProgress } from '../jobs.ts';
 import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, receiverTagOf } from '../transfer/volume-transfer.ts';
+import type { Trash } from '../trash/trash.ts';
 import type { VolumeCopies } from '../volume/volume-copies.ts';
 import type { CopyPass, IncomingMoveJobs } from './arrivals.ts';
 import { withLiveMigratedVolumes } from './joined-disks.ts';
@@ -53,10 +54,12 @@ export type IncomingMoveDeps = ReceiveLiveDeps &
     readonly arrivals: IncomingMoveJobs;
     readonly openRemoteSource: OpenRemoteSource;
     readonly strays: StrayList;
+    readonly trash: Pick<Trash, 'takesStrays'>;
     readonly volumeCopies: Pick<VolumeCopies, 'join' | 'receive'>;
   };
 
 const progressRecheckMs = 1_000;
+const strayWaitMs = 20_000;
 
 interface Arriving {
   readonly stored: Instance;
@@ -264,6 +267,7 @@ async function ensureSpace(
   { stored, hostName }: Arriving,
   signal: AbortSignal,
 ): Promise<void> {
+  await awaitTrashedStray(deps, { stored, hostName }, signal);
   for (const id of await listInstanceIds(deps, hostName, signal)) {
     const record = await deps.records.get(id);
     if (typeof record !== 'object' || !isSpare(record, stored)) {
@@ -276,6 +280,20 @@ async function ensureSpace(
     }
   }
   deps.strays.set(hostName, []);
+}
+
+/** A pinned instance moves back as soon as its member has returned, which may be just before its former disk is in the trash. */
+async function awaitTrashedStray(
+  { clock, records, trash }: IncomingMoveDeps,
+  { stored, hostName }: Pick<Arriving, 'hostName' | 'stored'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const untilMs = clock.monotonicMs() + strayWaitMs;
+  while (trash.takesStrays() && clock.monotonicMs() < untilMs) {
+    const record = await records.get(volumeName(hostName, uidOf(stored)));
+    if (typeof record !== 'object' || isSpare(record, stored)) return;
+    await clock.sleep(500, signal);
+  }
 }
 
 function isSpare({ uid, move, isDeleted, object }: InstanceRecord, stored: Instance): boolean {
