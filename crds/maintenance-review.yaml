@@ -132,7 +132,7 @@ spec:
                         type: string
                         enum: [Shared, Standby, Image, Source]
                       copiedAt:
-                        description: The time of the standby copy that it is healed from.
+                        description: The time of the standby copy that it is healed from. For one that is Down, that of a copy which counts.
                         type: string
                         format: date-time
                       backup:

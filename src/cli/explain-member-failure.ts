@@ -136,6 +136,7 @@ function describeFate(
   // A leader of release 0.5.0 does not report backups.
   if (backup === undefined) return ['down', 'unknown', message];
   const { id = '', takenAt, problem } = backup;
-  const data = takenAt === undefined ? 'no backup' : `a backup, ${ageOf(takenAt)} (${id})`;
+  const saved = takenAt === undefined ? 'no backup' : `a backup, ${ageOf(takenAt)} (${id})`;
+  const data = copiedAt === '' ? saved : `a copy, ${ageOf(copiedAt)}; ${saved}`;
   return ['down', data, problem === undefined ? message : `${message}; ${problem}`];
 }

@@ -2,6 +2,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { clusters, instances, storageVolumes } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
+import { isDiskMissing } from '../api/storage/describe-unusable-disk.ts';
 import { readRetentionHours } from '../api/storage/trash.ts';
 import type { StoreView } from '../apiserver/admission/store-view.ts';
 import { valueAt } from '../base/json-object.ts';
@@ -19,6 +20,7 @@ export function describeUndo(
   const marked = view.get<Disk>(isVolume(disk) ? storageVolumes : instances, disk.metadata);
   if (
     hours === 0 ||
+    isDiskMissing(disk) ||
     valueAt(disk, ['spec', 'ephemeral']) === true ||
     marked?.status?.deletion?.purge === true
   )

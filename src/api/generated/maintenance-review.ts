@@ -97,7 +97,7 @@ export interface MaintenanceReviewStatusInstance {
    */
   disk?: ('Shared' | 'Standby' | 'Image' | 'Source') | undefined;
   /**
-   * The time of the standby copy that it is healed from.
+   * The time of the standby copy that it is healed from. For one that is Down, that of a copy which counts.
    */
   copiedAt?: string | undefined;
   backup?: MaintenanceReviewStatusInstanceBackup | undefined;

@@ -20,6 +20,8 @@ export interface HealableFacts {
   readonly freeVolumes: readonly string[];
 }
 
+const noStandby = no('NoStandby', 'no other member has a copy of its disks');
+
 export function wantsHealing({ spec: { healing = 'auto', standby }, status }: Instance): boolean {
   return healing === 'auto'
     ? standby !== undefined || status?.sharedPool !== undefined
@@ -33,7 +35,7 @@ export function evaluateHealable(
   standby: StandbyVerdict | undefined,
 ): ConditionText | undefined {
   if (!wantsHealing(instance)) return undefined;
-  return findObstacle(instance, facts) ?? evaluateDisk(instance, facts, standby);
+  return findObstacle(instance, facts, standby) ?? evaluateDisk(instance, facts, standby);
 }
 
 /** A lease cannot be granted once the member is offline, so an instance keeps it while its copy is only unconfirmed. */
@@ -44,6 +46,7 @@ export function needsRunLease(healable: ConditionText | undefined): boolean {
 function findObstacle(
   { spec, status }: Instance,
   { isHealingOn, devices, evacuation, freeVolumes }: HealableFacts,
+  standby: StandbyVerdict | undefined,
 ): ConditionText | undefined {
   if (!isHealingOn) return no('HealingOff', 'healingThresholdSeconds of the Cluster is 0');
   if (evacuation.endsWith('stop'))
@@ -53,8 +56,11 @@ function findObstacle(
   // If the instance were healed without a disk, it would take over the disk of whichever instance has its former name by then.
   if (spec.renamedFrom !== undefined)
     return no('Renaming', 'after the rename, remove spec.renamedFrom to allow healing');
-  const [local] = [...devices].find(([, device]) => !isPortable(device, freeVolumes)) ?? [];
-  return local === undefined ? undefined : no('LocalDevice', `device ${local} exists only on its member`);
+  const local = [...devices].filter(([, device]) => !isPortable(device, freeVolumes));
+  if (local[0] === undefined) return undefined;
+  const awaitsCopy =
+    standby?.reason === 'NoCopy' && local.every(([, { disk }]) => disk?.volume !== undefined);
+  return awaitsCopy ? noStandby : no('LocalDevice', `device ${local[0][0]} exists only on its member`);
 }
 
 function evaluateDisk(
@@ -95,7 +101,7 @@ function evaluateStandby({ status }: Instance, verdict: StandbyVerdict): Conditi
     return yes('Moving', 'returns to the source of its move when its member fails');
   switch (verdict.reason) {
     case 'NoCopy':
-      return no('NoStandby', 'no other member has a copy of its disk yet');
+      return noStandby;
     case 'Superseded':
       return no('StandbySuperseded', 'its copy is from before a restore or a rebuild');
     case 'TooOld':

@@ -5,6 +5,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
+import { isConfirmedPoweredOff } from '../../api/healing/outage.ts';
 import { findRunLease } from '../../api/healing/run-lease.ts';
 import { membersWithImage } from '../../api/image/image-source.ts';
 import { sortByPriority, type GetBootSettings } from '../../api/instance/boot-sequence.ts';
@@ -84,8 +85,10 @@ export function predictFailure(
   deps.supposeLost(lost, (assign) => {
     for (const member of lost)
       for (const { instance, healable } of orderLikeHealer(listOn(member), question, deps)) {
+        // A confirmation would not help an instance that cannot be healed anyway.
+        const applies = obstacle?.reason !== 'Unconfirmed' || needsRunLease(healable);
         const outcome =
-          obstacle ??
+          (applies ? obstacle : undefined) ??
           (storage?.affects(instance) === true
             ? down('StorageLost', storage.message)
             : findOutcome(instance, healable, away, deps));
@@ -96,7 +99,10 @@ export function predictFailure(
   const fates = followDependencies(outcomes, deps.findDependency);
   for (const instance of backups === undefined ? [] : outcomes.keys()) {
     const fate = fates.get(keyOf(instance));
-    if (fate?.action === 'Down') fate.backup = deps.planRecovery(instance, { ...question, backups }).backup;
+    if (fate?.action !== 'Down') continue;
+    const { backup, standby } = deps.planRecovery(instance, { ...question, backups });
+    fate.backup = backup;
+    if (standby?.reason === 'Fresh') fate.copiedAt = instance.status?.standby?.copy?.at;
   }
   return { quorumProblem, fates };
 }
@@ -131,7 +137,7 @@ function findCommonObstacle(
   const stopped = members.find(
     (one) => lost.includes(one.metadata.name) && isMemberOffline(one) && one.status?.shutDownAt !== undefined,
   );
-  if (stopped !== undefined && lost.length === 1)
+  if (stopped !== undefined && lost.length === 1 && !isConfirmedPoweredOff(stopped))
     return down(
       'Unconfirmed',
       `${stopped.metadata.name} was shut down on purpose, so nothing is healed until you confirm that its host is off`,

@@ -97,5 +97,6 @@ function describeDestination(
   if (host !== undefined && (getMember(host) === undefined || isMemberOffline(getMember(host))))
     return { host, doubt: `it is on member ${host}, which is offline` };
   const isSeen = destination === undefined || nowMs - Date.parse(destination.seenAt ?? '') <= seenValidMs;
-  return { host, doubt: isSeen ? undefined : `member ${member} has not seen it recently` };
+  const cause = destination?.problem === undefined ? '' : ` (${destination.problem})`;
+  return { host, doubt: isSeen ? undefined : `member ${member} has not seen it recently${cause}` };
 }

@@ -333,7 +333,7 @@ function describeMissing({ events }: PrepareDiskDeps, stored: Instance, pool: st
   const fromCopy =
     stored.status?.standby?.copy === undefined || stored.status.standby.member === stored.status.member
       ? ''
-      : 'stop musterd on this member until the instance is healed from its standby copy, ';
+      : `power off this host and run "muster cluster fenced ${stored.status.member ?? ''}" to heal it from its standby copy, or `;
   const message =
     `its root disk was created on this member and is missing from pool ${pool}. An empty one is not ` +
     'created in its place. The instance continues when the disk is back; if the disk is lost, ' +

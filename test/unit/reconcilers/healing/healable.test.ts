@@ -57,6 +57,12 @@ describe('reconcilers/healing/healable', () => {
       'SpareDisk',
       { imageDigest: 'd', spareDisk: { member: 'b', pool: 'common' } },
     ],
+    [
+      'a volume without a copy',
+      { standby },
+      having({ type: 'disk', disk: { path: '/srv', volume: 'data' } }),
+      'NoStandby',
+    ],
     ['a copy that is not there yet', { standby }, {}, 'NoStandby'],
     [
       'a copy that was young when its member failed',
