@@ -32,7 +32,7 @@ describe('restore/apply/swap-disks', () => {
       const job = {
         restore: { metadata: { name: 'r', uid: 'r' }, spec: {} },
         own,
-        whileIdle: (wait) => wait(),
+        whileIdle: (wait: () => Promise<unknown>) => wait(),
       };
       const entries = [instance, volume].map(({ kind, metadata: { name, uid } }) => ({
         kind,
