@@ -1,6 +1,6 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
-import { images, snapshots } from '../../api/generated/resources.ts';
+import { images } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { buildTargetReference } from '../../api/operation.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
@@ -15,7 +15,12 @@ import type { RestoreSource } from '../sources/source.ts';
 import { createDisk } from './create-disks.ts';
 import { evictTrashForSpace } from './evict-trash-for-space.ts';
 import { finishPlan } from './finish-plan.ts';
-import { nameRollbackSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
+import {
+  dryRunRollbackSnapshot,
+  nameRollbackSnapshot,
+  overwriteDisks,
+  replaceSpec,
+} from './overwrite-disks.ts';
 import { supplyImage } from './stage-disk.ts';
 import { savePlan } from './saved-plan.ts';
 import { isSwapped, prepareSwaps } from './swap-disks.ts';
@@ -30,13 +35,9 @@ export async function dryRunPlan(job: RestoreJob, plan: RestorePlan): Promise<vo
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
     if (existing === undefined) await dryRunCreate(job.user, findResource(object), object);
   for (const planned of plan.instances) await replaceSpec(job, planned, true);
-  for (const planned of [...plan.volumes, ...plan.instances]) {
-    if (planned.existing === undefined || isSwapped(planned)) continue;
-    const of = buildTargetReference(planned.object);
-    const metadata = { name: nameRollbackSnapshot(job, of), namespace: job.user.namespace };
-    const rollback = { apiVersion: snapshots.apiVersion, kind: snapshots.kind, metadata, spec: { of } };
-    await dryRunCreate(job.user, snapshots, rollback).catch(ignoreReasons('AlreadyExists', 'Conflict'));
-  }
+  for (const planned of [...plan.volumes, ...plan.instances])
+    if (planned.existing !== undefined && !isSwapped(planned))
+      await dryRunRollbackSnapshot(job, planned.existing);
 }
 
 /** Creates and overwrites the plan's objects. No instance starts before every disk is in place. Returns the success message. */

@@ -1,3 +1,4 @@
+import { ignoreReasons } from '../../api/api-error.ts';
 import { temporaryLabel } from '../../api/capture/build-capture.ts';
 import { randomBytes } from 'node:crypto';
 import { isRestoreFinished, restoredFromAnnotation } from '../../api/cluster/backup.ts';
@@ -17,7 +18,7 @@ import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { trashGroupAnnotation } from '../../api/storage/trash.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
+import { dryRunCreate, isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { listInstancesToStop } from '../plan/list-instances-to-stop.ts';
 import {
@@ -102,6 +103,16 @@ export async function takeRollbackSnapshot(
     of,
     description: `before the restore of ${source}`,
   });
+}
+
+/** That Snapshot counts against the quota, so a refusal should come before anything is stopped. */
+export async function dryRunRollbackSnapshot(job: RestoreJob, subject: InstanceOrVolume): Promise<void> {
+  const { apiVersion, kind } = snapshots;
+  const of = buildTargetReference(subject);
+  const metadata = { name: nameRollbackSnapshot(job, of), namespace: job.user.namespace };
+  await dryRunCreate(job.user, snapshots, { apiVersion, kind, metadata, spec: { of } }).catch(
+    ignoreReasons('AlreadyExists', 'Conflict'),
+  );
 }
 
 export async function readAffectedInstances(
