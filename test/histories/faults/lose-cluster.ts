@@ -56,9 +56,21 @@ export const loseCluster = defineAction({
     const lacksGrant = ([, , , cause = '']: RegExpExecArray): boolean =>
       cause.includes('does not allow') &&
       run.observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined;
+    // guarantees.md: the store has an object whose disk was deleted while the backup ran. The restore names it.
+    const lacking = [...output.matchAll(/^(\w+) \S+\/(\S+) still lacks its disk/gm)];
+    const wasDeleted = ([, kind, name = '']: RegExpExecArray): boolean =>
+      run.observer
+        .during(
+          kind === 'instance' ? kinds.instances : (kinds.storageVolumes as typeof kinds.instances),
+          name,
+          backup.startMs,
+          backup.endMs,
+        )
+        .some((one) => one?.metadata.deletionTimestamp !== undefined);
+    const lacksOnlyDeleted = left.length === 0 && lacking.length > 0 && lacking.every(wasDeleted);
     if (left.length > 0 && left.every((one) => wasBlocked(one) || lacksGrant(one)))
       recording.unfinishedRestore = `backup restore ${place} --id ${backup.id}`;
-    else if (outcome !== 'succeeded')
+    else if (outcome !== 'succeeded' && !lacksOnlyDeleted)
       run.report(5, 'restore', `the complete backup ${backup.id} does not restore: ${output.trim()}`);
     await resume(run);
   },
