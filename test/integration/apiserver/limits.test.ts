@@ -284,6 +284,18 @@ describe('apiserver: a tenant at its limits', function () {
       targets,
     ],
     [
+      { standby: { everySeconds: 60 } },
+      'spec.standby (requires standby: true)',
+      { standby: true },
+      { standby: false },
+    ],
+    [
+      { standby: { everySeconds: 60 } },
+      'spec.standby.everySeconds (standbyEverySeconds requires at least 61)',
+      { standbyEverySeconds: 60 },
+      { standbyEverySeconds: 61 },
+    ],
+    [
       { placement: { member: 'n2' } },
       'member n2 in spec.placement.member (allowed clusterGroups: blue)',
       { clusterGroups: ['red'] },
