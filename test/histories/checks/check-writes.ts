@@ -1,4 +1,4 @@
-import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { instances, storagePools, storageVolumes, trashItems } from '../../../src/api/generated/resources.ts';
 import { formatTime } from '../history/format-script.ts';
 import type { Access, Recording, Span, Violation } from '../record/recording.ts';
 import { identifyDisks } from './disks.ts';
@@ -97,7 +97,11 @@ function listDeletions({ observer }: Recording, findDisk: FindDisk): readonly Ac
 function checkTrash(recording: Recording): readonly Violation[] {
   const { accesses, disasters, purges, remaining, observer } = recording;
   if (remaining === undefined) return [];
-  const sinceMs = Math.max(0, ...[...disasters, ...purges].map(({ endMs }) => endMs));
+  const sinceMs = Math.max(
+    0,
+    ...[...disasters, ...purges].map(({ endMs }) => endMs),
+    ...listDropTimes(recording),
+  );
   const diskOf = identifyDisks(observer);
   const healings = excuseHealings(recording);
   const missing = accesses.flatMap(({ uid, written: id, startMs, endMs }) => {
@@ -107,6 +111,21 @@ function checkTrash(recording: Recording): readonly Violation[] {
     return isLost ? { id, startMs, endMs } : [];
   });
   return describe(1, 'not in the trash', missing, 'no disk and no trash item has', performance.now());
+}
+
+/** undo-a-mistake.md: a pool that is short of space drops its items. */
+function listDropTimes({ observer }: Recording): readonly number[] {
+  return observer.listChanges(trashItems).flatMap(({ atMs, before, after }) => {
+    if (before?.metadata.deletionTimestamp !== undefined || after?.metadata.deletionTimestamp === undefined)
+      return [];
+    const { member, pool } = after.spec;
+    const isShort = observer
+      .during(storagePools, pool, atMs - 1_000, atMs + 1_000)
+      .some((one) =>
+        one?.status?.members?.some(({ name, shortOfSpace }) => name === member && shortOfSpace === true),
+      );
+    return isShort ? atMs : [];
+  });
 }
 
 /** restore.md: an overwrite keeps each former disk as a snapshot. */
