@@ -190,7 +190,10 @@ export class Healer {
       }
       const waitedMs = await this.#confirmCopy(instance, place, signal);
       if (waitedMs !== undefined && waitedMs > answerMs) {
-        notes.set('Check', `member ${place.member} has not confirmed that it has the standby copy of ${key}`);
+        notes.set(
+          'Check',
+          `member ${place.member} has not confirmed that it has the standby copy of ${key}; check its pools and the log of its musterd`,
+        );
         continue;
       }
       capacity -= 1;
@@ -201,7 +204,7 @@ export class Healer {
     return [...notes.values()];
   }
 
-  /** Has the member look for the standby copy, because a healing gives up the original. Returns how long the answer is due. */
+  /** Has the member look for the standby copy, because a healing gives up the original. Returns how long it has waited, or undefined once confirmed. */
   async #confirmCopy(
     instance: Instance,
     { disk }: HealingTarget,
