@@ -38,6 +38,10 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Health
+          type: string
+          description: Whether everything that it applied has reached its desired state.
+          jsonPath: .status.conditions[?(@.type=="Healthy")].reason
       schema:
         openAPIV3Schema:
           x-muster-removal: { holds: nothing }
@@ -46,6 +50,10 @@ spec:
             Deleting the GitRepository keeps its objects.
           type: object
           required: [spec]
+          x-kubernetes-validations:
+            - rule: '!has(self.spec.dependsOn) || !(self.metadata.name in self.spec.dependsOn)'
+              message: a repository cannot depend on itself
+              fieldPath: .spec.dependsOn
           properties:
             apiVersion:
               description: The version of this schema, muster.dev/v1alpha1.
@@ -131,6 +139,27 @@ spec:
                   x-muster-ref: { kind: Secret, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                decryptionSecretName:
+                  description: >-
+                    A Secret in this namespace whose entries named *.agekey hold age identities, at most 20 in all. They decrypt
+                    the Secrets of the directory that are encrypted with SOPS.
+                  type: string
+                  x-muster-ref: { kind: Secret, deletion: warn }
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                dependsOn:
+                  description: >-
+                    GitRepositories in this namespace that must be Healthy before a commit that changes the directory is applied.
+                    One that follows the same URL and branch must also have applied that commit. Drift is reverted meanwhile.
+                  type: array
+                  maxItems: 20
+                  x-kubernetes-list-type: set
+                  items:
+                    description: The name of a GitRepository.
+                    type: string
+                    x-muster-ref: { kind: GitRepository, deletion: warn }
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 signedBy:
                   description: If set, a commit is applied only if one of these keys has signed it.
                   type: array
@@ -189,7 +218,9 @@ spec:
                   x-muster-ref: none
                   maxLength: 1024
             status:
-              description: Ready means that the newest commit is applied. Drifted means that objects differ from it.
+              description: >-
+                Ready means that the newest commit is applied, and Healthy that its objects have reached their desired state.
+                Drifted means that objects differ from it.
               type: object
               default: {}
               properties:
@@ -382,11 +413,34 @@ spec:
                         description: The details. They name only objects that the ServiceAccount may read.
                         type: string
                         x-muster-ref: none
+                unhealthy:
+                  description: The applied objects that have not reached their desired state, the failed ones first. The first 50.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One object.
+                    type: object
+                    required: [object, reason, message]
+                    properties:
+                      object:
+                        description: Its kind, namespace and name.
+                        type: string
+                        x-muster-ref: none
+                      reason:
+                        description: >-
+                          Failed: it reports a problem, or is missing. Progressing: it is on its way, or waits for something.
+                        type: string
+                        x-muster-ref: none
+                      message:
+                        description: What the object reports.
+                        type: string
+                        x-muster-ref: none
                 conditions:
                   description: >-
-                    Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps
-                    undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed.
-                    ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
+                    Ready: the newest commit is applied. Healthy: everything that it applied has reached its desired state.
+                    Drifted: objects differ from it. Contested: another writer keeps undoing its reverts. SuspendedByRestore: the
+                    cluster was restored, and the repository has not been resumed. ManifestProblems: it was applied, but a file
+                    has a warning, such as a value that kubectl reads differently.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

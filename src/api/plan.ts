@@ -18,6 +18,8 @@ export interface PlanSpec {
   readonly pruneSelector?: string | undefined;
   /** Applies and prunes the files as this GitRepository would. */
   readonly repository?: string | undefined;
+  /** A Secret in `namespace` whose age keys decrypt the files. A repository has its own. */
+  readonly decryptionSecretName?: string | undefined;
 }
 
 export interface PlanChange {

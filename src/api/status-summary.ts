@@ -23,7 +23,7 @@ import {
   explainInactiveSchedule,
   findObjectLockProblem,
 } from './cluster/backup.ts';
-import { contestedCondition } from './cluster/git.ts';
+import { contestedCondition, progressingReason } from './cluster/git.ts';
 import { suspendedByRestoreCondition } from './cluster/restored-repository.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
 
@@ -54,7 +54,7 @@ const settlingMs = 30_000;
 
 export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary => {
   // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
-  const standing = evaluate(object, Date.now());
+  const standing = summarizeStatus(object, Date.now());
   if (object.metadata.deletionTimestamp === undefined) return standing;
   const conditions = listConditions(object);
   const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');
@@ -99,7 +99,8 @@ export function listConditions(object: KubernetesObject): Condition[] {
   }));
 }
 
-function evaluate(object: KubernetesObject, nowMs: number): StatusSummary {
+/** Unlike `statusSummaryOf`, it does not look at a deletion. */
+export function summarizeStatus(object: KubernetesObject, nowMs: number): StatusSummary {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
   if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
@@ -124,6 +125,8 @@ function evaluateConditions(conditions: Condition[]): StatusSummary {
   if (ready !== undefined && ready.status !== 'True')
     return { tone: ready.status === 'False' ? 'busy' : 'warn', word: 'Not ready', reason: ready.message };
   const warning = conditions.find(({ type, status }) => warnings.includes(type) && status === 'False');
+  if (warning?.reason === progressingReason)
+    return { tone: 'busy', word: progressingReason, reason: warning.message };
   if (warning !== undefined)
     return { tone: 'warn', word: `Not ${warning.type.toLowerCase()}`, reason: warning.message };
   return ready === undefined ? { tone: 'idle', word: '' } : { tone: 'good', word: 'Ready' };

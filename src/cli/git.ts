@@ -1,8 +1,10 @@
 import {
   contestedCondition,
   erasureWithheldReason,
+  healthyCondition,
   shortenCommit,
   syncRequestAnnotation,
+  waitingForDependencyReason,
 } from '../api/cluster/git.ts';
 import { suspendedByRestoreCondition } from '../api/cluster/restored-repository.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
@@ -23,6 +25,8 @@ interface AddFlags
   readonly serviceAccount: string;
   readonly secret?: string;
   readonly webhookSecret?: string;
+  readonly decryptionSecret?: string;
+  readonly dependsOn: readonly string[];
   readonly signedBy: readonly string[];
   readonly interval?: string;
 }
@@ -36,6 +40,7 @@ const columns: readonly Column<GitRepository>[] = [
   { title: 'OBJECTS', cell: ({ status }) => status?.objectCount?.toString() },
   { title: 'DRIFTED', cell: ({ status }) => (isTrue(status, 'Drifted') ? 'yes' : 'no') },
   { title: 'MESSAGE', cell: ({ status }) => findCondition(status, 'Ready')?.message, isWide: true },
+  { title: 'HEALTH', cell: ({ status }) => findCondition(status, healthyCondition)?.reason },
 ];
 
 export async function addRepository(
@@ -61,6 +66,8 @@ export async function addRepository(
     serviceAccountName: flags.serviceAccount,
     secretName: flags.secret,
     webhookSecretName: flags.webhookSecret,
+    decryptionSecretName: flags.decryptionSecret,
+    ...(flags.dependsOn.length > 0 && { dependsOn: [...flags.dependsOn] }),
     ...(path !== '' && { path }),
     ...(keys.length > 0 && { signedBy: keys }),
     ...(interval !== undefined && { intervalSeconds: Number(interval) }),
@@ -93,6 +100,7 @@ export async function showRepository(connection: ClusterConnection, name: string
     Plan: status.held && [...(status.held.plan ?? []), describeApproval(name, status.held.commit)],
     Restored: findCondition(status, suspendedByRestoreCondition)?.message.split('\n'),
     Problems: status.problems,
+    'Not healthy': status.unhealthy?.map((one) => `${one.object}: ${one.message}`),
     Contested: findCondition(status, contestedCondition)?.message.split('\n'),
     Drifted: drift,
     Overruled: status.overruled?.map((one) => `${one.object}: ${one.message}`),
@@ -198,7 +206,7 @@ async function waitForSync(
   const isAnswered = (seen: GitRepository): boolean =>
     isLookedAt(seen) &&
     seen.status?.syncRequest === seen.metadata.annotations?.[syncRequestAnnotation] &&
-    findCondition(seen.status, 'Ready')?.reason !== 'Fetching';
+    !['Fetching', waitingForDependencyReason].includes(findCondition(seen.status, 'Ready')?.reason ?? '');
   const { status } = await waitUntil(
     { clusterApi, signal },
     gitRepositories,

@@ -30,6 +30,7 @@ interface PlanFlags {
   readonly forceConflicts?: boolean;
   readonly prune?: string;
   readonly repository?: string;
+  readonly decryptionSecret?: string;
   readonly allow: PlanSeverity;
   readonly output: 'json' | 'table' | 'yaml';
 }
@@ -50,6 +51,7 @@ export async function printPlan(connection: ClusterConnection, flags: PlanFlags)
     serverSide: flags.serverSide === true ? { fieldManager, force } : undefined,
     pruneSelector: flags.prune,
     repository,
+    decryptionSecretName: flags.decryptionSecret,
   });
   checkObjects(plan, flags);
   for (const warning of plan.warnings) console.error(`Warning: ${sanitizeLine(warning)}`);

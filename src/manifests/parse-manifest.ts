@@ -7,8 +7,10 @@ import type { ExpansionBudget } from '../documents/limits.ts';
 import { childOf, textOf, type Entry, type MappingNode, type YamlNode } from '../documents/node.ts';
 import { parseDocuments } from '../documents/parse-yaml.ts';
 import type { EventStream } from '../documents/read-yaml-events.ts';
+import { describeEncryptedFile } from '../documents/sops/find-ciphertext.ts';
 import { toJson, toJsonAsKubectl, type UnknownKey } from '../documents/to-json.ts';
 import { describeUnknownKey } from '../documents/unknown-key.ts';
+import { refuseEncrypted, type ManifestDocuments } from './decrypt-manifest.ts';
 import type { FindSchema } from './schemas.ts';
 
 export interface ManifestText extends DecodedText {
@@ -44,30 +46,52 @@ export interface ParsedFile {
 
 const listKeys = ['apiVersion', 'items', 'kind', 'metadata'];
 
-/** One broken document fails the whole file, which then uses none of the `budget`. */
-export function parseManifest(
+/** Reads a file for which there is no key. One broken document fails the whole file, which then uses none of the `budget`. */
+export function parseManifest(manifest: ManifestText, budget: ExpansionBudget): ManifestNodes | Diagnostic {
+  const { chars } = budget;
+  const read = readManifestDocuments(manifest, budget);
+  if ('problem' in read) return read;
+  const { problems, ...checked } = refuseEncrypted(read, 'only a GitRepository decrypts Secrets');
+  const result = problems[0] ?? listManifestObjects(checked);
+  if ('problem' in result) budget.chars = chars;
+  return result;
+}
+
+export function readManifestDocuments(
   manifest: ManifestText,
   budget: ExpansionBudget,
   read?: () => EventStream,
-): ManifestNodes | Diagnostic {
+): ManifestDocuments | Diagnostic {
   const { file, text, encodingProblem } = manifest;
   const damage = encodingProblem && { ...encodingProblem, file };
   if (manifest.isChosen !== true && /[A-Z]/.test(extname(file))) {
     const problem = 'the file is not read, because its extension is not in lower case; kubectl skips it too';
-    return { file, nodes: [], warnings: [{ file, problem }] };
+    return { file, documents: [], warnings: [{ file, problem }] };
   }
+  const encrypted = describeEncryptedFile(text);
+  if (encrypted !== undefined) return { file, problem: encrypted };
   const { chars } = budget;
-  const warnings = damage === undefined ? [] : [damage];
   try {
     const documents = parseDocuments(text, file, budget, read);
     // Invalid encoding fails the file only outside comments. Earlier releases applied such files, which was correct if
     // only a comment is affected.
     if (damage !== undefined && (text === '' || documents.some(hasDamagedText))) return damage;
-    return { file, nodes: documents.flatMap((node) => listObjects(node, new Map(), warnings)), warnings };
+    return { file, documents, warnings: damage === undefined ? [] : [damage] };
   } catch (error) {
     if (!(error instanceof DocumentError)) throw error;
     budget.chars = chars;
     return damage ?? error.remark;
+  }
+}
+
+export function listManifestObjects(read: ManifestDocuments): ManifestNodes | Diagnostic {
+  const warnings = [...read.warnings];
+  try {
+    const nodes = read.documents.flatMap((node) => listObjects(node, new Map(), warnings));
+    return { file: read.file, nodes, warnings };
+  } catch (error) {
+    if (!(error instanceof DocumentError)) throw error;
+    return error.remark;
   }
 }
 

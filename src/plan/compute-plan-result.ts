@@ -13,6 +13,7 @@ import { readObject } from '../apiserver/decode/decode-body.ts';
 import type { Exchange } from '../apiserver/http/exchange.ts';
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
+import { explainRefusal } from '../manifests/describe-refusal.ts';
 import { describeRef, refOf } from '../manifests/object-ref.ts';
 import { formatBriefly } from '../manifests/problems-condition.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
@@ -117,8 +118,8 @@ function readRequested(object: KubernetesObject): object {
 }
 
 /** The reader of the file knows the line of an unknown field, and the field that was probably meant. */
-function asRefusal({ unknownKeys: [unknown] = [] }: ListedChange, error: unknown): Effect {
+function asRefusal({ object, unknownKeys: [unknown] = [] }: ListedChange, error: unknown): Effect {
   if (!isApiError(error)) throw error;
   const isAboutKey = unknown !== undefined && /unknown field|field not declared/.test(error.message);
-  return { type: 'Refused', message: isAboutKey ? formatBriefly(unknown) : error.message };
+  return { type: 'Refused', message: isAboutKey ? formatBriefly(unknown) : explainRefusal(object, error) };
 }

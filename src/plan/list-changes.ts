@@ -1,5 +1,5 @@
 import { apiError } from '../api/api-error.ts';
-import { configMaps, customResourceDefinitions } from '../api/builtin.ts';
+import { configMaps, customResourceDefinitions, secrets } from '../api/builtin.ts';
 import { inventoryName, parseInventory, inventoryIdOf } from '../api/declared/inventory.ts';
 import { gitRepositories } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -11,9 +11,11 @@ import type { User } from '../apiserver/authn/user.ts';
 import type { Authorizer } from '../apiserver/authz/authorizer.ts';
 import { matchesLabels, parseLabelSelector } from '../apiserver/selectors/label-selector.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
+import type { DecryptionKeys } from '../manifests/decrypt-manifest.ts';
 import { gitFieldManager } from '../manifests/git/find-drift.ts';
 import { parseCommit, type ParsedCommit } from '../manifests/git/parse-commit.ts';
 import { planCommit, sourceAnnotationPrefixOf } from '../manifests/git/plan-commit.ts';
+import { readDecryptionKeys } from '../manifests/git/read-decryption-keys.ts';
 import { listKindsOfCrd, listKinds, type KindResolver } from '../manifests/kinds.ts';
 import { formatRef, refOf } from '../manifests/object-ref.ts';
 import type { ManifestObject } from '../manifests/parse-manifest.ts';
@@ -48,9 +50,10 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
   const { namespace = defaultNamespace, files = [], changes: given = [], serverSide, pruneSelector } = spec;
   const definitions = viewStore(caller.sandbox.store).list(customResourceDefinitions);
   const parsed = await parseCommit({ files, isBuilt: false }, definitions, {
+    keys: await readKeys(spec, namespace, caller),
     isAsKubectl: spec.repository === undefined,
   });
-  refuseProblems(parsed.files.filter((one) => 'problem' in one));
+  refuseProblems([...parsed.files.filter((one) => 'problem' in one), ...parsed.undecrypted]);
   const readable = parsed.files.filter((one) => 'objects' in one);
   const written: readonly ListedChange[] = [
     ...readable.flatMap(({ file, objects }) =>
@@ -68,6 +71,27 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
   const pruned = pruneSelector === undefined ? [] : listBySelector(pruneSelector, changes, namespace, caller);
   const warnings = readable.flatMap((file) => file.warnings);
   return { changes: [...changes, ...pruned.map(asDeletion)], kinds, serverSide, warnings };
+}
+
+/** Using a key takes permission to read it: a plan tells whether a decrypted value equals that of a Secret. */
+async function readKeys(
+  { repository, decryptionSecretName }: PlanSpec,
+  namespace: string,
+  { authorizer, sandbox, user }: Caller,
+): Promise<DecryptionKeys> {
+  let name = decryptionSecretName;
+  if (repository !== undefined) {
+    sandbox.checkMayRead(user, gitRepositories, { namespace, name: repository });
+    name = sandbox.peek(gitRepositories, { namespace, name: repository })?.spec.decryptionSecretName;
+  } else if (name === undefined) {
+    return { obstacle: 'the plan has no key; pass --repository or --decryption-secret' };
+  }
+  if (name === undefined) return readDecryptionKeys(name, undefined);
+  if (
+    !authorizer.decide(user, { verb: 'get', group: '', resource: secrets.plural, namespace, name }).isAllowed
+  )
+    return { obstacle: `user "${user.name}" may not read the Secret "${name}"`, isAsked: true };
+  return readDecryptionKeys(name, sandbox.peek(secrets, { namespace, name }));
 }
 
 function listAsRepository(

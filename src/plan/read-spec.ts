@@ -44,6 +44,7 @@ const served = builtInKind({
       serverSide: field.object('', { 'fieldManager!': name, force: field.flag('') }),
       pruneSelector: { type: 'string', minLength: 1, maxLength: 4_096 },
       repository: name,
+      decryptionSecretName: name,
     }),
   }),
 });
@@ -63,5 +64,7 @@ export function readPlanSpec(body: JsonObject): PlanSpec {
       'BadRequest',
       'a repository applies and prunes in its own way: omit serverSide and pruneSelector',
     );
+  if (spec.repository !== undefined && spec.decryptionSecretName !== undefined)
+    throw apiError('BadRequest', 'a repository decrypts with its own keys: omit decryptionSecretName');
   return spec;
 }

@@ -73,3 +73,10 @@ export const erasureWithheldReason = 'ErasureWithheld';
  * its `Ready`, and of a Member's `ManifestProblems`.
  */
 export const contestedCondition = 'Contested';
+
+/** Of a GitRepository: everything that it applied has reached its desired state. */
+export const healthyCondition = 'Healthy';
+/** The reason of `Healthy` while no object has failed, but some are still on their way. */
+export const progressingReason = 'Progressing';
+/** The reason of `Ready` while a commit waits for a repository of `spec.dependsOn` that is still on its way. */
+export const waitingForDependencyReason = 'WaitingForDependency';

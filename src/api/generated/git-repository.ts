@@ -48,6 +48,16 @@ export interface GitRepositorySpec {
    */
   webhookSecretName?: string | undefined;
   /**
+   * A Secret in this namespace whose entries named *.agekey hold age identities, at most 20 in all. They decrypt the Secrets of the directory that are encrypted with SOPS.
+   */
+  decryptionSecretName?: string | undefined;
+  /**
+   * GitRepositories in this namespace that must be Healthy before a commit that changes the directory is applied. One that follows the same URL and branch must also have applied that commit. Drift is reverted meanwhile.
+   *
+   * @maxItems 20
+   */
+  dependsOn?: string[] | undefined;
+  /**
    * If set, a commit is applied only if one of these keys has signed it.
    *
    * @minItems 1
@@ -88,7 +98,7 @@ export interface GitRepositorySpec {
   description?: string | undefined;
 }
 /**
- * Ready means that the newest commit is applied. Drifted means that objects differ from it.
+ * Ready means that the newest commit is applied, and Healthy that its objects have reached their desired state. Drifted means that objects differ from it.
  */
 export interface GitRepositoryStatus {
   /**
@@ -130,7 +140,11 @@ export interface GitRepositoryStatus {
    */
   leftOverReasons?: GitRepositoryStatusLeftOverReason[] | undefined;
   /**
-   * Ready: the newest commit is applied. Drifted: objects differ from it. Contested: another writer keeps undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
+   * The applied objects that have not reached their desired state, the failed ones first. The first 50.
+   */
+  unhealthy?: GitRepositoryStatusUnhealthy[] | undefined;
+  /**
+   * Ready: the newest commit is applied. Healthy: everything that it applied has reached its desired state. Drifted: objects differ from it. Contested: another writer keeps undoing its reverts. SuspendedByRestore: the cluster was restored, and the repository has not been resumed. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
    */
   conditions?: Condition[] | undefined;
 }
@@ -249,6 +263,23 @@ export interface GitRepositoryStatusLeftOverReason {
   reason: string;
   /**
    * The details. They name only objects that the ServiceAccount may read.
+   */
+  message: string;
+}
+/**
+ * One object.
+ */
+export interface GitRepositoryStatusUnhealthy {
+  /**
+   * Its kind, namespace and name.
+   */
+  object: string;
+  /**
+   * Failed: it reports a problem, or is missing. Progressing: it is on its way, or waits for something.
+   */
+  reason: string;
+  /**
+   * What the object reports.
    */
   message: string;
 }

@@ -47,6 +47,8 @@ export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>
     {"path":["spec","serviceAccountName"],"kinds":["ServiceAccount"],"deletion":"warn"},
     {"path":["spec","secretName"],"kinds":["Secret"],"deletion":"warn"},
     {"path":["spec","webhookSecretName"],"kinds":["Secret"],"deletion":"warn"},
+    {"path":["spec","decryptionSecretName"],"kinds":["Secret"],"deletion":"warn"},
+    {"path":["spec","dependsOn","*"],"kinds":["GitRepository"],"deletion":"warn"},
   ],
   Identity: [
   ],

@@ -218,6 +218,8 @@ export const gatedFields: readonly GatedField[] = [
   [7, operations, 'spec', 'pool'],
   [7, operations, 'spec', 'to', 'keep'],
   [7, operations, 'status', 'formerRoot'],
+  [7, gitRepositories, 'spec', 'decryptionSecretName'],
+  [7, gitRepositories, 'spec', 'dependsOn'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

@@ -7,17 +7,17 @@ import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 /**
- * A user who controls what a repository applies acts as its ServiceAccount, and can have its Secret sent to any server. So
- * this requires permission to create a token for the account and to read the Secret. Suspending and resuming require
- * neither.
+ * A user who controls what a repository applies acts as its ServiceAccount, can have its Secret sent to any server, and
+ * can have any file decrypted with its key. So this requires permission to create a token for the account and to read the
+ * Secrets. Suspending and resuming require neither.
  */
 export const admitGitRepository: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
   const { group, plural } = kind.served;
   if (group !== musterGroup || plural !== gitRepositories.plural || object === undefined) return undefined;
   const orders = ordersOf(object);
   if (stored !== undefined && isDeepStrictEqual(orders, ordersOf(stored))) return undefined;
-  const { serviceAccountName, secretName, webhookSecretName } = orders;
-  const secrets = [secretName, webhookSecretName].filter((name) => name !== undefined);
+  const { serviceAccountName, secretName, webhookSecretName, decryptionSecretName } = orders;
+  const secrets = [secretName, webhookSecretName, decryptionSecretName].filter((name) => name !== undefined);
   const rights = [
     { verb: 'create', resource: 'serviceaccounts', subresource: 'token', name: serviceAccountName },
     ...secrets.map((name) => ({ verb: 'get', resource: 'secrets', name })),

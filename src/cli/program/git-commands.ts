@@ -29,6 +29,10 @@ export function addGitCommands(program: Command): void {
       'a Secret with username, password and ca.crt, or ssh-privatekey and known_hosts',
     )
     .option('--webhook-secret <name>', 'a Secret with the webhook token')
+    .option('--decryption-secret <name>', 'a Secret whose entries *.agekey decrypt SOPS files')
+    .addOption(
+      listOption('--depends-on <name>', 'a repository that must be healthy before a commit is applied'),
+    )
     .addOption(listOption('--signed-by <file>', 'an SSH or GnuPG public key'))
     .option('--interval <seconds>', 'polling interval in seconds; default 60')
     .addOption(
@@ -59,7 +63,7 @@ export function addGitCommands(program: Command): void {
     .action(lazyClusterAction(async () => (await load()).listRepositories));
   add(
     'status <name>',
-    'show the commit, the plan of a held commit, and refused, drifted and leftover objects',
+    'show the commit, the plan of a held commit, and refused, unhealthy, drifted and leftover objects',
   )
     .alias('diff')
     .addHelpText('after', '\nExit code: 0 the cluster matches the newest commit, 1 it does not.')

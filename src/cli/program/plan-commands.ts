@@ -21,6 +21,7 @@ export function addPlanCommand(program: Command): void {
     .option('--force-conflicts', 'with --server-side, take over the fields of other managers')
     .option('--prune <selector>', 'also delete the objects with these labels that are not in the files')
     .option('--repository <name>', 'apply and prune a directory as this GitRepository would')
+    .option('--decryption-secret <name>', 'without --repository, a Secret whose age keys decrypt SOPS files')
     .addOption(
       new Option('--allow <level>', 'the most severe level that exits with 0')
         .choices(planSeverities.slice(0, -1))

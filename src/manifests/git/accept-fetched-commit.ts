@@ -1,17 +1,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import { configMaps } from '../../api/builtin.ts';
+import { configMaps, secrets } from '../../api/builtin.ts';
 import { inventoryName, parseInventory, inventoryIdOf } from '../../api/declared/inventory.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
+import { gitRepositories } from '../../api/generated/resources.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import type { DecryptionKeys } from '../decrypt-manifest.ts';
 import { mergeInventories, writeInventory } from '../inventory.ts';
 import { listKinds, readDefinitions } from '../kinds.ts';
 import { findApprovalHold } from './find-approval-hold.ts';
+import { findDependencyWait, type DependencyWait } from './find-dependency-wait.ts';
 import { parseCommit } from './parse-commit.ts';
 import { sourceAnnotationPrefixOf, planCommit } from './plan-commit.ts';
 import type { PlanPruningDeps } from './plan-pruning.ts';
+import { identifyKeys, readDecryptionKeys } from './read-decryption-keys.ts';
 import type {
   LastFetchResult,
   EnforcedCommit,
@@ -23,6 +27,7 @@ import { dryRunCommit } from './dry-run-commit.ts';
 
 interface TakeDeps extends PlanPruningDeps {
   readonly clock: Clock;
+  readonly keys: DecryptionKeys;
 }
 
 // A rejected commit is retried, because a missing permission or kind may appear at any time without an event.
@@ -40,19 +45,22 @@ export async function acceptFetchedCommit(
 ): Promise<CommitRejection | undefined> {
   const { repository, kept, refusal } = state;
   if (content === undefined || isKept(kept, { asked, path, content })) return undefined;
-  const about = JSON.stringify([content.commit.id, generation, syncRequest]);
-  const before = refusal?.about === about ? refusal : undefined;
+  const about = JSON.stringify([content.commit.id, generation, syncRequest, identifyKeys(deps.keys)]);
+  // A commit that changes only other directories waits for nothing, and must not revert drift that is only to be reported.
+  const isSame = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
+  const wait = isSame ? undefined : await readDependencyWait(deps, repository, content.commit.id, signal);
+  if (wait !== undefined)
+    return { about, problems: [], wait, tries: 0, retryAtMs: deps.clock.monotonicMs() + retry.maxMs };
+  const before = refusal?.about === about && refusal.wait === undefined ? refusal : undefined;
   if (before !== undefined && deps.clock.monotonicMs() < before.retryAtMs) return before;
 
-  const next = await prepareCommit(deps.clusterApi, repository, { asked, path, content }, signal);
+  const next = await prepareCommit(deps, repository, { asked, path, content }, signal);
   const obstacle = await tryToStore(deps, repository, next, signal);
   if (obstacle !== undefined) {
     const tries = (before?.tries ?? 0) + 1;
     const waitMs = Math.min(retry.maxMs, retry.firstMs * 2 ** (tries - 1));
     return { about, ...obstacle, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
   }
-  // A commit that changes only other directories must not revert drift that is only to be reported.
-  const isSame = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
   // Apply an approved commit even if its files are the same, because the approval covers the reverts that were withheld.
   next.isApplied =
     isSame && !(state.withheld.size > 0 && repository.spec.approvedCommit === content.commit.id);
@@ -64,16 +72,46 @@ function isKept(kept: EnforcedCommit | undefined, { asked, content }: StoredComm
   return asked === kept?.stored.asked && content.commit.id === kept.stored.content.commit.id;
 }
 
-export async function prepareCommit(
+async function readDependencyWait(
+  { clusterApi }: TakeDeps,
+  repository: GitRepository,
+  commit: string,
+  signal: AbortSignal,
+): Promise<DependencyWait | undefined> {
+  if (repository.spec.dependsOn === undefined) return undefined;
+  const { namespace = '' } = repository.metadata;
+  const { items } = await clusterApi.list(gitRepositories, { namespace }, signal);
+  return findDependencyWait(repository, commit, items);
+}
+
+export async function readRepositoryKeys(
   clusterApi: ClusterApi,
+  { metadata: { namespace = '' }, spec: { decryptionSecretName: name } }: GitRepository,
+  signal: AbortSignal,
+): Promise<DecryptionKeys> {
+  const secret = name === undefined ? undefined : await clusterApi.get(secrets, { namespace, name }, signal);
+  return readDecryptionKeys(name, secret);
+}
+
+/** Decrypts the enforced commit again if the keys have changed, so that this leader reports what the next one would find. */
+export async function followKeys(deps: TakeDeps, state: RepositoryState, signal: AbortSignal): Promise<void> {
+  const { kept, repository } = state;
+  if (kept === undefined || kept.keysId === identifyKeys(deps.keys)) return;
+  const { plan, kinds, keysId } = await prepareCommit(deps, repository, kept.stored, signal);
+  state.kept = { ...kept, plan, kinds, keysId };
+}
+
+export async function prepareCommit(
+  { clusterApi, keys }: Pick<TakeDeps, 'clusterApi' | 'keys'>,
   repository: GitRepository,
   stored: StoredCommit,
   signal: AbortSignal,
 ): Promise<EnforcedCommit> {
   const definitions = await readDefinitions(clusterApi, signal);
   const kinds = listKinds(definitions);
-  const plan = planCommit(repository, await parseCommit(stored.content, definitions), kinds);
-  return { stored, plan, kinds, isApplied: false, done: { created: [], changed: [] } };
+  const plan = planCommit(repository, await parseCommit(stored.content, definitions, { keys }), kinds);
+  const keysId = identifyKeys(keys);
+  return { stored, plan, kinds, keysId, isApplied: false, done: { created: [], changed: [] } };
 }
 
 async function tryToStore(

@@ -8,6 +8,7 @@ import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { formatBriefly, summarizeFindings } from '../problems-condition.ts';
+import type { HealthReport } from './assess-health.ts';
 import type { WithheldErasure } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
 import { listOverruled } from './overruled-objects.ts';
@@ -25,6 +26,7 @@ export interface SyncReport {
   /** The new `Ready` condition. If it is undefined, the condition is left unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
+  readonly health?: HealthReport;
   /** If absent, the condition is removed. */
   readonly contested?: ConditionText;
   /** The warnings about the enforced commit. If absent, the condition is left unchanged. */
@@ -129,10 +131,14 @@ function describeReady(
 }
 
 function describeRefusal(
-  { hold, problems }: CommitRejection,
+  { hold, wait, problems }: CommitRejection,
   commit: GitCommit,
   meanwhile: string,
 ): ConditionText {
+  if (wait !== undefined) {
+    const message = `${describeCommit(commit)} waits for ${wait.message}${meanwhile}`;
+    return { status: 'False', reason: wait.reason, message, isStalled: wait.reason === 'DependencyFailed' };
+  }
   if (hold === undefined) {
     const message = `${describeCommit(commit)} is refused: ${summarizeFindings(problems)}${meanwhile}`;
     return { status: 'False', reason: 'CommitRefused', message, isStalled: true };

@@ -6,10 +6,13 @@ import { createEventLoopYielder } from '../../base/pacer.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
 import { childOf, textOf, type YamlNode } from '../../documents/node.ts';
+import { standardInput } from '../../documents/read-text.ts';
 import { readYamlEventsAsync } from '../../documents/read-yaml-events.ts';
+import { decryptManifest, type DecryptionKeys, type MacPolicy } from '../decrypt-manifest.ts';
 import type { KindDefinition } from '../kinds.ts';
 import {
-  parseManifest,
+  listManifestObjects,
+  readManifestDocuments,
   readObjects,
   type ManifestNodes,
   type ManifestText,
@@ -19,6 +22,21 @@ import { createSchemaFinder, type FindSchema } from '../schemas.ts';
 
 export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
   readonly files: readonly (ParsedFile | Diagnostic)[];
+  /** The documents that are left out of their files, because they cannot be decrypted. */
+  readonly undecrypted: readonly Diagnostic[];
+}
+
+interface ParseOptions {
+  readonly keys: DecryptionKeys;
+  readonly isAsKubectl?: boolean;
+}
+
+interface Parsing {
+  readonly isBuilt: boolean;
+  readonly keys: DecryptionKeys;
+  readonly budget: ExpansionBudget;
+  readonly pace: Pace;
+  readonly undecrypted: Diagnostic[];
 }
 
 // The size limit is the API's own limit for YAML, because parsing blocks this member from serving requests.
@@ -32,18 +50,20 @@ const longestPath = 4_096;
 export async function parseCommit(
   { files, isBuilt }: Omit<GitContent, 'commit'>,
   definitions: readonly KindDefinition[],
-  { isAsKubectl = false } = {},
+  { keys, isAsKubectl = false }: ParseOptions,
 ): Promise<ParsedCommit> {
   const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
   const pace = createEventLoopYielder(systemClock);
   const parsed: (ManifestNodes | Diagnostic)[] = [];
+  const undecrypted: Diagnostic[] = [];
+  const parsing = { isBuilt, keys, budget, pace, undecrypted };
   let count = 0;
   for (const manifest of files) {
-    const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, isBuilt, budget, pace);
+    const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, parsing);
     count += 'nodes' in found ? found.nodes.length : 0;
-    if (count > maxObjects) {
+    if (count + undecrypted.length > maxObjects) {
       const problem = `there are more than ${maxObjects} objects: split the directory among several GitRepositories`;
-      return { files: [{ file: manifest.file, problem }], isBuilt };
+      return { files: [{ file: manifest.file, problem }], isBuilt, undecrypted: [] };
     }
     parsed.push(found);
   }
@@ -51,7 +71,7 @@ export async function parseCommit(
   const read = [];
   for (const one of parsed)
     read.push('nodes' in one ? await readInTurns(one, findSchema, isAsKubectl, pace) : one);
-  return { files: read, isBuilt };
+  return { files: read, isBuilt, undecrypted };
 }
 
 type Pace = () => Promise<void>;
@@ -92,9 +112,7 @@ async function listOwnDefinitions(
 
 async function parsePieces(
   manifest: ManifestText,
-  isBuilt: boolean,
-  budget: ExpansionBudget,
-  pace: Pace,
+  { isBuilt, keys, budget, pace, undecrypted }: Parsing,
 ): Promise<ManifestNodes | Diagnostic> {
   const { file, text } = manifest;
   if (file.length > longestPath)
@@ -103,11 +121,15 @@ async function parsePieces(
   for (const piece of isBuilt ? text.split(/^---$/m) : [text]) {
     if (piece.length > maxChars) return { file, problem: 'it has a document larger than 1 MiB' };
     await pace();
-    const parsed = parseManifest(
+    const read = readManifestDocuments(
       { ...manifest, text: piece },
       budget,
       await readYamlEventsAsync(piece, file, pace),
     );
+    if ('problem' in read) return read;
+    const decrypted = await decryptManifest(read, keys, chooseMacPolicy(file, isBuilt));
+    undecrypted.push(...decrypted.problems);
+    const parsed = listManifestObjects(decrypted);
     if ('problem' in parsed) return parsed;
     const large = parsed.nodes.find((node) => countValues(node) > maxJsonValues);
     if (large !== undefined)
@@ -123,6 +145,11 @@ async function parsePieces(
     nodes: pieces.flatMap(({ nodes }) => nodes),
     warnings: pieces.flatMap(({ warnings }) => warnings),
   };
+}
+
+function chooseMacPolicy(file: string, isBuilt: boolean): MacPolicy {
+  if (isBuilt) return 'skip';
+  return file === standardInput ? 'warn' : 'require';
 }
 
 /** Counts the values of a document, with its aliases expanded. */

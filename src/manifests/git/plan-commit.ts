@@ -39,7 +39,7 @@ export function sourceAnnotationPrefixOf({ metadata: { namespace = '', name } }:
 
 export function planCommit(
   repository: Named,
-  { files, isBuilt }: ParsedCommit,
+  { files, isBuilt, undecrypted }: ParsedCommit,
   known: KindResolver,
 ): CommitPlan {
   const { namespace } = repository.metadata;
@@ -54,7 +54,7 @@ export function planCommit(
   const placeOf = ({ file, line }: Omit<Diagnostic, 'problem'>) =>
     isBuilt || line === undefined ? { file } : { file, line };
   const relocate = (found: Diagnostic): Diagnostic => ({ ...placeOf(found), problem: found.problem });
-  const problems = plan.problems.map(relocate);
+  const problems = [...undecrypted, ...plan.problems].map(relocate);
   const objects = apply.flatMap((desired): PlannedObject[] => {
     const ref = refOf(desired.object);
     const resource = kinds.find(ref);

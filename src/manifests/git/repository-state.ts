@@ -6,6 +6,7 @@ import type { KindResolver } from '../kinds.ts';
 import type { PruneResult } from '../prune-objects.ts';
 import type { CachedApplyResult } from './apply-objects.ts';
 import type { WithheldErasure } from './erasure.ts';
+import type { DependencyWait } from './find-dependency-wait.ts';
 import type { CommitPlan } from './plan-commit.ts';
 import type { StoredCommit } from './stored-commit.ts';
 
@@ -25,6 +26,8 @@ export interface EnforcedCommit {
   readonly stored: StoredCommit;
   readonly plan: CommitPlan;
   readonly kinds: KindResolver;
+  /** Identifies the keys that its Secrets were decrypted with. */
+  readonly keysId: string;
   /** Set once the commit has been fully applied. Later differences are drift. */
   isApplied: boolean;
   /** The objects that were changed or created until the commit was fully applied, for the commit's Event. */
@@ -47,6 +50,8 @@ export interface CommitRejection {
   readonly problems: readonly Diagnostic[];
   /** Set if the commit has no problems, and waits for approval. */
   readonly hold?: ApprovalHold;
+  /** Set if the commit has not been checked yet, because of `spec.dependsOn`. */
+  readonly wait?: DependencyWait;
   readonly tries: number;
   readonly retryAtMs: number;
 }

@@ -1,10 +1,16 @@
 import { serviceAccounts } from '../../api/builtin.ts';
-import { contestedCondition, syncRequestAnnotation } from '../../api/cluster/git.ts';
+import {
+  contestedCondition,
+  healthyCondition,
+  syncRequestAnnotation,
+  waitingForDependencyReason,
+} from '../../api/cluster/git.ts';
 import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { readyCondition, recheckStalledMs, reportCondition } from '../../api/report-condition.ts';
-import { keyOf } from '../../api/resource.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { backoffMs, type Random } from '../../runtime/backoff.ts';
@@ -30,7 +36,8 @@ import { createOwnerFinder } from './find-owner.ts';
 import { recheckOverruled } from './overruled-objects.ts';
 import { sourceAnnotationPrefixOf } from './plan-commit.ts';
 import type { RepositoryState } from './repository-state.ts';
-import { acceptFetchedCommit } from './accept-fetched-commit.ts';
+import { acceptFetchedCommit, followKeys, readRepositoryKeys } from './accept-fetched-commit.ts';
+import { assessHealth, notObserved } from './assess-health.ts';
 import type { ObjectWatches } from './watch-objects.ts';
 
 export interface SyncRepositoryDeps {
@@ -39,13 +46,16 @@ export interface SyncRepositoryDeps {
   readonly connectAs: (user: string) => ClusterApiConnection;
   readonly watches: ObjectWatches;
   readonly judgePruning: JudgePruning;
-  readonly requestFetch: () => void;
+  /** Takes the key of a repository. */
+  readonly requestFetch: (key: string) => void;
+  readonly isCircular: (object: KubernetesObject) => boolean;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
+const fetchingHealth = notObserved('Fetching', 'the first fetch for this spec has not ended');
 const backoff = { initialMs: 1_000, maxMs: 60_000 };
 
 /** Runs one pass. It never waits for a Git server, so drift is reverted even while one hangs. */
@@ -91,13 +101,19 @@ async function work(
     ...deps,
     accountApi,
     findings,
+    keys: await readRepositoryKeys(clusterApi, repository, signal),
     findOwner: createOwnerFinder(clusterApi, sourceAnnotationPrefixOf(repository)),
   };
   const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
   // After a suspension, revert nothing until the next fetch: manual changes may match commits that are not known yet.
   if (fetched === undefined && wasSuspended(repository))
-    return { ready: describeFetching(spec), isTroubled: false };
+    return { ready: describeFetching(spec), health: fetchingHealth, isTroubled: false };
+  await followKeys(acting, state, signal);
+  const earlierWait = state.refusal?.wait;
   state.refusal = fetched && (await acceptFetchedCommit(acting, state, fetched, signal));
+  const { outOfStep, message } = state.refusal?.wait ?? {};
+  if (outOfStep !== undefined && message !== earlierWait?.message)
+    for (const one of [outOfStep, metadata.name]) deps.requestFetch(formatKey({ namespace, name: one }));
   const { kept } = state;
   const objects = kept?.plan.objects ?? [];
   watches.follow(keyOf(repository), objects);
@@ -107,9 +123,16 @@ async function work(
   await recheckOverruled(acting, objects, signal);
   const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
   if (state.withheld.values().some(({ seenAfterFetch }) => seenAfterFetch === state.fetchesBegun))
-    deps.requestFetch();
+    deps.requestFetch(keyOf(repository));
   const isTroubled = problems.length > 0 || (kept?.pruning !== undefined && isWaiting(kept.pruning));
-  return { ...describeStatus(state, { fetched, problems }), isTroubled };
+  const report = describeStatus(state, { fetched, problems });
+  // A new spec may name other manifests, so the health of the former ones must not be reported for its generation.
+  const isFetching = fetched === undefined && report.ready !== undefined;
+  return {
+    ...report,
+    health: isFetching ? fetchingHealth : await assessHealth(acting, state, signal),
+    isTroubled,
+  };
 }
 
 function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonly isTroubled: boolean } {
@@ -125,6 +148,7 @@ function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonl
   const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
   return {
     ready,
+    health: notObserved(ready.reason, isSuspended ? 'its objects are not watched' : ready.message),
     fields,
     ...(isSuspended && { drifted: driftUncheckedCondition }),
     isTroubled: !isSuspended,
@@ -135,10 +159,10 @@ function describeRest({ metadata, spec }: GitRepository): SyncReport & { readonl
 async function writeReport(
   { clusterApi, events, clock }: SyncRepositoryDeps,
   stored: GitRepository,
-  { ready, drifted, contested, warnings, fields }: SyncReport,
+  { ready, drifted, health, contested, warnings, fields }: SyncReport,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const status = { ...structuredClone(stored.status), ...fields };
+  const status = { ...structuredClone(stored.status), ...fields, unhealthy: health?.unhealthy };
   if (drifted !== undefined) reportCondition(stored.metadata, status, 'Drifted', drifted, clock.now());
   if (contested !== undefined)
     reportCondition(stored.metadata, status, contestedCondition, contested, clock.now());
@@ -147,14 +171,26 @@ async function writeReport(
     status.conditions = status.conditions?.filter(({ type }) => type !== suspendedByRestoreCondition);
   if (warnings !== undefined) reportFindings(status, { problems: [], warnings }, clock.now());
   const change = ready && reportCondition(stored.metadata, status, readyCondition, ready, clock.now());
+  const healthChange =
+    health && reportCondition(stored.metadata, status, healthyCondition, health.healthy, clock.now());
   const draft = { ...stored, status };
   await commit(
     clusterApi,
     { resource: gitRepositories, stored, draft, fieldManager: gitFieldManager },
     signal,
   );
-  if (change?.after.status === 'False' && change.after.reason !== 'Fetching') {
+  if (
+    change?.after.status === 'False' &&
+    !['Fetching', waitingForDependencyReason].includes(change.after.reason)
+  ) {
     events.record(stored, 'Warning', change.after.reason, change.after.message);
   }
+  // An object that is not applied has its Event already.
+  if (
+    healthChange?.after.reason === 'Failed' &&
+    healthChange.before?.reason !== 'Failed' &&
+    ready?.status === 'True'
+  )
+    events.record(stored, 'Warning', 'Unhealthy', healthChange.after.message);
   return ready && recheckStalledMs(ready, status);
 }

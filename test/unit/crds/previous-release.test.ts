@@ -22,6 +22,7 @@ const harmless: Readonly<Record<string, string>> = {
   'BackupSchedule.status.destination': 'only a report; without it, a directory counts as local',
   'MaintenanceReview.status.instances.*.backup': 'only a report, which nothing acts on',
   'GitRepository.status.contested': 'only a report, which nothing acts on',
+  'GitRepository.status.unhealthy': 'only a report, which nothing acts on',
   'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
 };
 
