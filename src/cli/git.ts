@@ -13,6 +13,7 @@ import { gitRepositories } from '../api/generated/resources.ts';
 import { readTextFile } from '../documents/read-text.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { createObject } from './shared/create-object.ts';
+import { normalizeGitPath, normalizeGitUrl } from './shared/git-location.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import type { OutputFlags, WaitFlags } from './program/flags.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -53,10 +54,9 @@ export async function addRepository(
   if (interval !== undefined && !/^\d+$/.test(interval))
     throw new UsageError(`--interval takes seconds, not "${interval}"`);
   const keys = await Promise.all(flags.signedBy.map((file) => readTextFile(file)));
-  const path = flags.path?.replaceAll(/^\.?\/|^\.$|\/$/g, '');
+  const path = normalizeGitPath(flags.path ?? '');
   const spec = {
-    // Converts the scp-like form that forges show, git@host:team/name.git.
-    url: url.replace(/^([\w.-]+@[\w.-]+):\/?/, 'ssh://$1/'),
+    url: normalizeGitUrl(url),
     branch,
     tag,
     commit,

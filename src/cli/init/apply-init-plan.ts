@@ -27,6 +27,8 @@ export interface InitDeps {
   readonly report: (line: string) => void;
   /** The caller continues, and prints the next steps itself. */
   readonly isPartOfMore?: true;
+  /** Runs once the member is online and has the plan's objects. */
+  readonly finish?: (kubeconfig: string) => Promise<void>;
 }
 
 const applyMs = 5 * 60_000;
@@ -79,6 +81,7 @@ export async function applyInitPlan(plan: InitPlan, deps: InitDeps): Promise<voi
   if (!(await isServing(deps))) report(`musterd ${await daemon.start(dataDir)}.`);
   await awaitMember(plan, deps);
   if (plan.kind === 'bootstrap') await putObjects(plan, deps);
+  await deps.finish?.(kubeconfigOf(dataDir));
   if (deps.isPartOfMore === true) {
     report(`${name} has joined.`);
     return;

@@ -8,17 +8,22 @@ import { fetchMemberConfigQuestions } from '../../membership/client/find-reachab
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
 import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
+import { checkAddress, withPort } from './addresses.ts';
 import { applyInitPlan, nameOf } from './apply-init-plan.ts';
 import { findDaemon, validateOffline } from './daemon.ts';
 import type { Prompter } from './prompter.ts';
 import { detectHost, detectResources } from './detect-host.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { formatPreseed } from './format-preseed.ts';
+import { readGitFlags, type GitFlags, type GitOptions } from './git/git-options.ts';
+import { planRepository, type RepositoryPlan } from './git/plan-repository.ts';
+import { readGitKeys } from './git/read-git-keys.ts';
+import { startRepository } from './git/start-repository.ts';
 import { promptForPlan } from './prompt-for-plan.ts';
 import type { JoinLookups } from './join-lookups.ts';
 import { parsePreseed } from './parse-preseed.ts';
-import { planInit, type BootstrapPlan } from './plan.ts';
-import type { Preseed } from './preseed.ts';
+import { planInit, type BootstrapPlan, type InitPlan } from './plan.ts';
+import { emptyPreseed, type Preseed } from './preseed.ts';
 import { readExistingMember } from './read-existing-member.ts';
 import { surveyHost } from './survey-host.ts';
 import { openTerminalPrompter } from './terminal-prompter.ts';
@@ -27,8 +32,11 @@ import { printNote } from '../shared/forms/read-input.ts';
 import { readFileArgument } from '../shared/read-file-argument.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
-export interface InitFlags {
+export interface InitFlags extends GitFlags {
   readonly dataDir: string;
+  readonly name?: string;
+  readonly address?: string;
+  readonly gitTimeout?: number;
   /** A file, or "-" for standard input. */
   readonly preseed?: string;
   readonly discover?: true;
@@ -38,6 +46,8 @@ export interface InitFlags {
   readonly yes?: true;
   readonly sessionTimeout: number;
 }
+
+const defaultGitTimeoutSeconds = 600;
 
 /** Makes this host a member of a new or an existing cluster. */
 export async function initHost(flags: InitFlags): Promise<void> {
@@ -52,12 +62,19 @@ export async function initHost(flags: InitFlags): Promise<void> {
   const note = (text: string): void => void notes.add(text);
   const isNew = flags.preseed !== undefined && readExistingMember(dataDir) === undefined;
   const options = { validate: validateOffline, note, newHost: isNew ? detectResources() : undefined };
-  const plan = planForExistingMember(flags) ?? planInit(await readPreseed(flags), host, options);
+  const existing = planForExistingMember(flags);
+  const preseed = existing === undefined ? await readPreseed(flags) : emptyPreseed;
+  const plan = existing ?? planInit(preseed, host, options);
+  const repository = await prepareRepository(flags, preseed.git, plan);
   if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
   }
   for (const text of notes) printNote(text);
-  await applyInitPlan(plan, { daemon, dataDir, report });
+  const timeoutSeconds = flags.gitTimeout ?? defaultGitTimeoutSeconds;
+  const finish = async (kubeconfig: string): Promise<void> => {
+    if (repository !== undefined) await startRepository(repository, { kubeconfig, timeoutSeconds, report });
+  };
+  await applyInitPlan(plan, { daemon, dataDir, report, finish });
   if (flags.discover !== true) return;
   const { openJoinSession } = await import('../shared/discovery/open-session.ts');
   await openJoinSession({
@@ -71,20 +88,58 @@ export async function initHost(flags: InitFlags): Promise<void> {
   });
 }
 
+/** Reads and checks the repository's keys. Returns undefined if neither the flags nor the preseed name a repository. */
+async function prepareRepository(
+  flags: InitFlags,
+  ofPreseed: GitOptions | undefined,
+  plan: InitPlan,
+): Promise<RepositoryPlan | undefined> {
+  const ofFlags = readGitFlags(flags);
+  if (ofFlags !== undefined && ofPreseed !== undefined)
+    throw new UsageError('give the repository with --git-url or in the section git of the preseed, not both');
+  const options = ofFlags ?? ofPreseed;
+  if (options === undefined) {
+    if (flags.gitTimeout !== undefined) throw new UsageError('--git-timeout needs a repository');
+    return undefined;
+  }
+  if (plan.kind === 'join')
+    throw new UsageError('a joining host takes no repository; give it only to the first member');
+  return planRepository(options, await readGitKeys(options), validateOffline);
+}
+
 /** A host that is already a member is asked no questions, because its answers would be ignored. */
-export function planForExistingMember({
-  dataDir,
-  preseed,
-}: Pick<InitFlags, 'dataDir' | 'preseed'>): BootstrapPlan | undefined {
+export function planForExistingMember(
+  flags: Pick<InitFlags, 'address' | 'dataDir' | 'name' | 'preseed'>,
+): BootstrapPlan | undefined {
+  const { dataDir, preseed } = flags;
   const held = preseed === undefined ? readExistingMember(dataDir) : undefined;
   if (held === undefined) return undefined;
   const { name, address } = held;
-  return { kind: 'bootstrap', name, address, clientAddresses: [], objects: [] };
+  if (flags.address !== undefined && readAddressFlag(flags.address) !== address)
+    throw new UsageError(`this host is already the member ${name} at ${address}, not at ${flags.address}`);
+  // `applyInitPlan` refuses another name.
+  return { kind: 'bootstrap', name: flags.name ?? name, address, clientAddresses: [], objects: [] };
 }
 
-async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
+function readAddressFlag(address: string): string {
+  const problem = checkAddress(address);
+  if (problem !== undefined) throw new UsageError(`--address: ${problem}`);
+  return withPort(address, '--address');
+}
+
+function buildPreseedFromFlags({ name, address }: InitFlags): Preseed {
+  return {
+    ...emptyPreseed,
+    ...(address !== undefined && { config: { 'cluster.https_address': readAddressFlag(address) } }),
+    ...(name !== undefined && { cluster: { enabled: true, serverName: name, memberConfig: [] } }),
+  };
+}
+
+async function readPreseed(flags: InitFlags): Promise<Preseed> {
+  const { dataDir, preseed } = flags;
   if (preseed === '-') return withCertificate(parsePreseed(await readStandardInput(), standardInput));
   if (preseed !== undefined) return withCertificate(parsePreseed(await readTextFile(preseed), preseed));
+  if ((readGitFlags(flags) ?? flags.name ?? flags.address) !== undefined) return buildPreseedFromFlags(flags);
   if (!process.stdin.isTTY) {
     throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
   }

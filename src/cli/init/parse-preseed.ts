@@ -6,6 +6,7 @@ import { readBody, type LxdForm } from '../../lxd/forms/lxd-form.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
 import { projectForm } from '../../lxd/forms/project-form.ts';
 import { poolForm, volumeForm } from '../../lxd/forms/storage-forms.ts';
+import { parseGitSection } from './git/git-options.ts';
 import type { Preseed, PreseedCluster, PreseedNetwork } from './preseed.ts';
 
 /** Reads a preseed as LXD 3 to 6 and Incus print it. Every field is understood, or refused with its line. */
@@ -27,6 +28,7 @@ export function parsePreseed(text: string, file = 'preseed'): Preseed {
     projects: root.list('projects').map((project) => readEntry(project, projectForm)),
     clusterGroups: root.list('cluster_groups').map((group) => readEntry(group, groupForm)),
     ...(cluster === undefined ? {} : { cluster }),
+    ...(root.hasKey('git') && { git: parseGitSection(root.map('git')) }),
   };
   root.refuse('certificates', 'is not supported: add logins with "muster auth add" afterwards');
   root.finish();

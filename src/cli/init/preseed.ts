@@ -1,5 +1,6 @@
 import type { YamlNode } from '../../documents/node.ts';
 import type { LxdBody } from '../../lxd/forms/lxd-form.ts';
+import type { GitOptions } from './git/git-options.ts';
 
 /** The fields of `lxd init --preseed`. All are optional, and no defaults are applied. */
 export interface Preseed {
@@ -11,6 +12,8 @@ export interface Preseed {
   readonly storageVolumes?: readonly (LxdBody & Named)[];
   readonly clusterGroups?: readonly (LxdBody & Named)[];
   readonly cluster?: PreseedCluster;
+  /** Muster's own section: the repository that the cluster applies. */
+  readonly git?: GitOptions;
   /** The parsed preseed file, from which error messages take their line numbers. */
   readonly source?: YamlNode;
 }

@@ -1,8 +1,9 @@
 import { isApiError } from '../../api/api-error.ts';
-import { namespaces, secrets } from '../../api/builtin.ts';
+import { clusterRoleBindings, namespaces, secrets, serviceAccounts } from '../../api/builtin.ts';
 import {
   clusterGroups,
   clusters,
+  gitRepositories,
   networks,
   profiles,
   storagePools,
@@ -15,11 +16,14 @@ import { hasSameDesiredState } from '../../runtime/commit.ts';
 
 const made: readonly Resource<KubernetesObject>[] = [
   clusterGroups,
+  clusterRoleBindings,
   clusters,
+  gitRepositories,
   namespaces,
   networks,
   profiles,
   secrets,
+  serviceAccounts,
   storagePools,
   storageVolumes,
 ] as readonly Resource<KubernetesObject>[]; // only the paths matter here

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { addBootstrapOptions } from './bootstrap-options.ts';
 import { lazyAction } from './flags.ts';
 
 const longestSessionSeconds = 3_600;
@@ -54,7 +55,7 @@ export function readSeconds(text: string): number {
 }
 
 export function addInitCommand(program: Command): void {
-  program
+  const init = program
     .command('init')
     .description('create a cluster on this host or join one, interactively')
     .addOption(
@@ -69,6 +70,7 @@ export function addInitCommand(program: Command): void {
     .option('--session-timeout <seconds>', 'with --discover: how long hosts may join', readSeconds, 3_600)
     .addOption(dataDirOption())
     .action(lazyAction(async () => (await import('../init/init.ts')).initHost));
+  addBootstrapOptions(init);
 }
 
 function readCount(text: string): number {

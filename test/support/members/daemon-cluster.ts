@@ -81,6 +81,7 @@ export class DaemonCluster implements AsyncDisposable {
     name: string,
     manifests: readonly string[] = [],
     drivers: 'isolated' | 'real' | 'sim' = 'real',
+    defaultManifests = path.join(this.root, 'no-manifests'),
   ): Promise<void> {
     const dataDir = describeDataDir(this.dataDir(name));
     await ensureControllerCertificate(dataDir, (await requireConfig(dataDir)).name, systemClock);
@@ -94,7 +95,7 @@ export class DaemonCluster implements AsyncDisposable {
       featureLevels: ownFeatureLevels,
       config: await requireConfig(dataDir),
       identity: await readIdentity(dataDir),
-      paths: { ...findReleasePaths(), defaultManifests: path.join(this.root, 'no-manifests') },
+      paths: { ...findReleasePaths(), defaultManifests },
       clock: systemClock,
       random: Math.random,
     });

@@ -33,6 +33,7 @@ describe('docs: the commands shown in the documentation', function () {
       'docs/how-to/shutdown.md: 3',
       'docs/how-to/virtual-machines.md: 1',
       'docs/how-to/zfs.md: 2',
+      'docs/reference/init.md: 1',
       'docs/reference/lxd-api/access.md: 5',
     ]);
   });
