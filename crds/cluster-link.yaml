@@ -61,8 +61,8 @@ spec:
         openAPIV3Schema:
           x-muster-removal: { holds: state, loss: its trust with the other cluster }
           description: >-
-            A trust relationship with another cluster. One side issues a token and the other uses it; each then authenticates the
-            other by a key that is used only for this link. Deleting the link revokes it.
+            A trust relationship with another cluster. One side issues a token and the other uses it, or both have a pre-shared
+            key; each then authenticates the other by a key that is used only for this link. Deleting the link revokes it.
           type: object
           required: [spec]
           properties:
@@ -89,8 +89,14 @@ spec:
                   message: the type of a link cannot be changed; create a new link
                 - rule: "(has(self.tokenSecret) ? self.tokenSecret : '') == (has(oldSelf.tokenSecret) ? oldSelf.tokenSecret : '')"
                   message: tokenSecret cannot be changed; put another token in that Secret, or create a new link
-                - rule: "!has(self.type) || self.type != 'unidirectional' || has(self.tokenSecret)"
-                  message: a unidirectional link needs tokenSecret, with the token of an inbound link of the other cluster
+                - rule: "!has(self.type) || self.type != 'unidirectional' || has(self.tokenSecret) || has(self.preSharedKeySecret) && has(self.addresses)"
+                  message: >-
+                    a unidirectional link needs tokenSecret, with the token of an inbound link of the other cluster, or
+                    preSharedKeySecret and addresses
+                - rule: has(self.preSharedKeySecret) == has(oldSelf.preSharedKeySecret)
+                  message: preSharedKeySecret cannot be added or removed; create a new link
+                - rule: "!has(self.preSharedKeySecret) || !has(self.tokenSecret) && !has(self.tokenExpiry) && !(has(self.type) && self.type == 'public')"
+                  message: preSharedKeySecret cannot be combined with tokenSecret, tokenExpiry or the type public
                 - rule: "!has(self.type) || !(self.type in ['inbound', 'public']) || !has(self.tokenSecret)"
                   message: tokenSecret is for the types bidirectional and unidirectional
                 - rule: "!has(self.type) || !(self.type in ['unidirectional', 'public']) || !has(self.groups)"
@@ -121,7 +127,8 @@ spec:
                   maxLength: 1024
                 addresses:
                   description: >-
-                    Addresses of the other cluster, each host:port. Required for the type public. Otherwise set them only if the
+                    Addresses of the other cluster, each host:port. Required for the type public, and on at least one side
+                    of a link with a pre-shared key. Otherwise set them only if the
                     addresses that the other cluster advertises are unreachable, for example behind NAT; only these are then used.
                   type: array
                   minItems: 1
@@ -145,6 +152,16 @@ spec:
                   description: >-
                     The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster
                     issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
+                  type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system }
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                preSharedKeySecret:
+                  description: >-
+                    The name of a Secret in namespace muster-system whose entry "key" contains a random key of 32 to 1024
+                    characters. Two clusters whose links have the same key become linked without a token; at least one needs
+                    addresses. A key serves one link, once; the Ready condition reports a missing, weak or used key. Setting it
+                    requires permission to read that Secret.
                   type: string
                   x-muster-ref: { kind: Secret, namespace: muster-system }
                   maxLength: 253
@@ -226,7 +243,7 @@ spec:
                   x-muster-ref: none
                 identityStatus:
                   description: >-
-                    pending: the token has not been used, or the fingerprint is not confirmed. active: both sides have
+                    pending: the token or key has not been used, or the fingerprint is not confirmed. active: both sides have
                     authenticated each other.
                   type: string
                   enum: [pending, active]

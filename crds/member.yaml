@@ -120,6 +120,16 @@ spec:
                     minLength: 3
                     maxLength: 300
                     pattern: ^(\[[0-9A-Fa-f:.%]+\]|[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?):[0-9]{1,5}$
+                preSharedKeySecret:
+                  description: >-
+                    The name of a Secret in namespace muster-system whose entry "key" contains a random key of 32 to 1024
+                    characters. The host then joins with "muster join --key-file", and no token is issued. A key serves one Member,
+                    once; the Joined condition reports a missing, weak or used key. Setting it requires permission to read that
+                    Secret and the Secret join-token-NAME.
+                  type: string
+                  x-muster-ref: { kind: Secret, namespace: muster-system }
+                  maxLength: 253
+                  pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 description:
                   description: A free-form description.
                   type: string

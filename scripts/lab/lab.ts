@@ -1,4 +1,4 @@
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { claimCheckoutNumber } from './checkout.ts';
@@ -29,6 +29,8 @@ export interface Lab {
   start(member: LabMember): Promise<void>;
   /** Makes one more member join through a running one. */
   add(joiner: LabMember, through: LabMember): Promise<void>;
+  /** Like `add`, with the pre-shared key of a Member that has the joiner's name and address. */
+  addWithKey(joiner: LabMember, through: LabMember, key: string): Promise<void>;
   /** Ends every process of the lab, instances too, and removes its networks. The data stays. */
   down(): Promise<void>;
   /** `down`, then removes the data. */
@@ -95,6 +97,16 @@ export function createLab(options: LabOptions): Lab {
     async add(joiner, through) {
       if (hasNetworks) await ensureMemberNetwork(spec, joiner);
       await join(run, through, joiner);
+      await start(joiner);
+    },
+
+    async addWithKey(joiner, through, key) {
+      if (hasNetworks) await ensureMemberNetwork(spec, joiner);
+      const keyFile = path.join(spec.directory, `${joiner.name}.key`);
+      await writeFile(keyFile, `${key}\n`, { mode: 0o600 });
+      const own = ['--data-dir', joiner.dataDirectory, '--name', joiner.name, '--address', joiner.address];
+      const credential = ['--key-file', keyFile, '--address-of-member', through.address];
+      await run(joiner, ['join', ...own, ...credential, '--no-run', ...chooseDrivers(joiner)]);
       await start(joiner);
     },
 

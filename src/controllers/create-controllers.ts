@@ -30,7 +30,7 @@ import { createInstanceSetController } from './instance-set.ts';
 import { createInstanceController } from './instance.ts';
 import { createMaintenanceReviewController } from './maintenance-review.ts';
 import { createMaintenanceController } from './maintenance.ts';
-import { createMemberController } from './member.ts';
+import { createMemberController, type MemberControl } from './member.ts';
 import { createNetworkPortController } from './network-port.ts';
 import { createNetworkZoneController } from './network-zone.ts';
 import { createNetworkController } from './network.ts';
@@ -69,6 +69,7 @@ export interface ControllersDeps {
   readonly database: DatabaseControl;
   /** Ensures that a join token exists for this name, and returns its Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
+  readonly preSharedKeys: MemberControl['preSharedKeys'];
   /** Revokes the tokens with which this member's host could rejoin. */
   readonly revokeJoinTokens: (memberName: string, signal: AbortSignal) => Promise<void>;
   /** The API server's CEL compiler, for the placement program. */
@@ -126,6 +127,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
       {
         remove: (name, signal, manner) => database.remove(name, signal, manner),
         offerJoinToken,
+        preSharedKeys: deps.preSharedKeys,
         revokeJoinTokens,
         isColdStart,
       },

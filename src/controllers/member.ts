@@ -18,7 +18,11 @@ import {
 import { pruneDiscardRequestsStep } from '../reconcilers/member/discards.ts';
 import { evacuationProgressStep, type EvacuationDeps } from '../reconcilers/member/evacuation.ts';
 import { instanceCountStep, type InstanceCountDeps } from '../reconcilers/member/instance-count.ts';
-import { joinTokenStep, type JoinTokenStepDeps } from '../reconcilers/member/joined.ts';
+import {
+  bindKeyBeforeRemovalStep,
+  joinTokenStep,
+  type JoinTokenStepDeps,
+} from '../reconcilers/member/joined.ts';
 import { onlineConditionStep, type OnlineDeps, summarizeMember } from '../reconcilers/member/online.ts';
 import {
   memberFinalizerStep,
@@ -48,6 +52,7 @@ type MemberDeps = ExpectedAbsenceDeps &
 export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly isColdStart: boolean;
   readonly offerJoinToken: JoinTokenStepDeps['offerToken'];
+  readonly preSharedKeys: JoinTokenStepDeps['preSharedKeys'];
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
 
@@ -83,6 +88,7 @@ export function createMemberController(
       hasFeature(clusters.get(clusterName)?.status, 'relayStatus') ? database.upstreamOf(member) : undefined,
     countInstances: (member) => ledger.keysOn(member).length,
     offerToken: control.offerJoinToken,
+    preSharedKeys: control.preSharedKeys,
     isInDatabase: (member) => database.nodes() && database.nodeOf(member) !== undefined,
     ...gatherMemberRemovalInputs(clusterView),
     revokeJoinTokens: control.revokeJoinTokens,
@@ -110,7 +116,13 @@ export function createMemberController(
         instanceCountStep,
         deleteAfterEvacuationStep,
       ],
-      deletionSteps: [onlineConditionStep, databaseRoleStep, instanceCountStep, memberRemovalStep],
+      deletionSteps: [
+        onlineConditionStep,
+        databaseRoleStep,
+        instanceCountStep,
+        bindKeyBeforeRemovalStep,
+        memberRemovalStep,
+      ],
       depsFor: () => deps,
       summarize: summarizeMember,
       alsoOn: [

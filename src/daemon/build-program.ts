@@ -1,11 +1,14 @@
+import { hostname } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { findNameProblem } from '../api/cluster/member-name.ts';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { findSetupProblem } from '../base/npm-release.ts';
 import { OperatorError } from '../base/operator-error.ts';
 import { readVersion } from '../base/release-root.ts';
+import { UsageError } from '../base/usage-error.ts';
 import { parseAddress } from '../membership/client/address.ts';
-import type { MemberConfigEntry } from '../membership/client/join-protocol.ts';
+import { keyFileOption, memberConfigOption, waitOption } from '../membership/client/join-options.ts';
 import { MemberRemovedError } from '../membership/validity/member-removed-error.ts';
 import { addDisasterCommands } from './commands/cluster/disaster-commands.ts';
 import type { InitFlags } from './commands/init.ts';
@@ -42,6 +45,8 @@ type Preparing<Flags> = Flags & RunFlags & { readonly run: boolean };
 interface JoinCommandFlags extends Preparing<Omit<JoinFlags, 'token'> & TrustFlags> {
   readonly token?: string;
   readonly trustPasswordStdin?: true;
+  readonly keyFile?: string;
+  readonly wait: number;
   readonly questions?: true;
   readonly showFingerprint?: true;
   readonly showToken?: true;
@@ -129,26 +134,30 @@ export function buildProgram(): Command {
     });
 
   addPrepareOptions(
-    program.command('join').description('join a cluster with a join token or its trust password'),
+    program
+      .command('join')
+      .description('join a cluster with a join token, a pre-shared key or its trust password'),
   )
     .option('--token <token>', 'the token from "musterd token NAME"; "-" reads it from standard input')
     .option('--trust-password-stdin', 'join with the trust password from standard input, instead of a token')
-    .option('--name <name>', 'with the trust password: name of this member')
+    .option(
+      '--name <name>',
+      'with the trust password or a key: name of this member; default with a key: the host name',
+    )
     .option(
       '--address-of-member <host:port>',
-      'with the trust password: any member of the cluster',
+      'with the trust password or a key: any member of the cluster',
       checkAddress,
     )
     .option(
       '--fingerprint <sha256>',
       'with the trust password: fingerprint of the cluster certificate, instead of a prompt',
     )
-    .option(
-      '--member-config <entity/name/key=value>',
-      'member-specific setting of a pool or network, such as storage-pool/local/source=/srv/muster; may be repeated',
-      collectMemberConfig,
-      [],
+    .addOption(memberConfigOption())
+    .addOption(
+      keyFileOption().conflicts(['token', 'trustPasswordStdin', 'fingerprint', 'questions', 'showToken']),
     )
+    .addOption(waitOption())
     // Hidden: "muster join" replaces these, but scripts written for the first release use them.
     .addOption(new Option('--questions', 'print the keys that --member-config accepts, as JSON').hideHelp())
     .addOption(new Option('--show-fingerprint', 'print the fingerprint of --address-of-member').hideHelp())
@@ -241,6 +250,8 @@ async function join(given: JoinCommandFlags, command: Command): Promise<void> {
     const { printFingerprint } = await import('./commands/trust.ts');
     return printFingerprint(given);
   }
+  if (given.keyFile !== undefined) return joinWithKey(given, given.keyFile, command);
+  if (command.getOptionValueSource('wait') === 'cli') command.error('error: --wait is only for --key-file');
   const flags = { ...given, token: await chooseToken(given, command) };
   if (flags.showToken === true) {
     console.log(flags.token);
@@ -252,11 +263,26 @@ async function join(given: JoinCommandFlags, command: Command): Promise<void> {
   if (flags.run) await run(flags);
 }
 
+async function joinWithKey(flags: JoinCommandFlags, keyFile: string, command: Command): Promise<void> {
+  const { name = hostname().split('.')[0]?.toLowerCase() ?? '', addressOfMember, wait: waitSeconds } = flags;
+  if (addressOfMember === undefined) command.error('error: --key-file needs --address-of-member');
+  const problem = findNameProblem(name);
+  if (problem !== undefined) command.error(`error: ${problem}`);
+  const { readKeyFile } = await import('../membership/client/pre-shared-key.ts');
+  const { joinMemberWithKey } = await import('./commands/join.ts');
+  const key = await readKeyFile(keyFile).catch((error: unknown) => {
+    if (error instanceof UsageError) command.error(`error: ${error.message}`);
+    throw error;
+  });
+  await joinMemberWithKey(flags, { key, name, addressOfMember, waitSeconds });
+  if (flags.run) await run(flags);
+}
+
 async function chooseToken(flags: JoinCommandFlags, command: Command): Promise<string> {
   const { token, trustPasswordStdin: byPassword = false } = flags;
   if (token !== undefined && !byPassword) return token;
   if (token !== undefined || !byPassword) {
-    command.error('error: pass either --token or --trust-password-stdin');
+    command.error('error: pass either --token or --trust-password-stdin, or --key-file');
   }
   const { fetchTokenForPassword } = await import('./commands/trust.ts');
   return fetchTokenForPassword(flags);
@@ -275,17 +301,6 @@ async function run(flags: RunFlags): Promise<void> {
 
 function collect(value: string, previous: readonly string[]): readonly string[] {
   return [...previous, value];
-}
-
-const memberConfigForm = /^(?<entity>storage-pool|network)\/(?<name>[^/]+)\/(?<key>[^=]+)=(?<value>.+)$/;
-
-function collectMemberConfig(
-  text: string,
-  previous: readonly MemberConfigEntry[],
-): readonly MemberConfigEntry[] {
-  const { entity, name = '', key = '', value = '' } = memberConfigForm.exec(text)?.groups ?? {};
-  if (entity === 'storage-pool' || entity === 'network') return [...previous, { entity, name, key, value }];
-  throw new InvalidArgumentError('write storage-pool/NAME/KEY=VALUE or network/NAME/KEY=VALUE');
 }
 
 function checkAddress(value: string): string {

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { images } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { joinWithKey } from '../support/clusters/pre-shared-keys.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 
@@ -49,7 +50,7 @@ describe('smoke: copies of an image', function () {
   it('copies an existing image to a joining member when all members must have a copy', async () => {
     const { lab } = cluster();
     await muster('cluster set cluster.images_minimal_replica=-1');
-    await lab.add(lab.member(4), lab.member(1));
+    await joinWithKey(cluster(), 4);
     await waitForCopies(4);
   });
 

@@ -13,6 +13,7 @@ describe('smoke: transferring an instance to a linked cluster', function () {
   const open = useLinkedClusters({
     a: { name: 'xmova', subnet: 43, members: 1, prepare: applyImage },
     b: { name: 'xmovb', subnet: 44, members: 1 },
+    hasKey: true,
   });
 
   it('is refused where the other cluster has given the link no role', async () => {

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A trust relationship with another cluster. One side issues a token and the other uses it; each then authenticates the other by a key that is used only for this link. Deleting the link revokes it.
+ * A trust relationship with another cluster. One side issues a token and the other uses it, or both have a pre-shared key; each then authenticates the other by a key that is used only for this link. Deleting the link revokes it.
  */
 export interface ClusterLink {
   apiVersion: string;
@@ -24,7 +24,7 @@ export interface ClusterLinkSpec {
    */
   description?: string | undefined;
   /**
-   * Addresses of the other cluster, each host:port. Required for the type public. Otherwise set them only if the addresses that the other cluster advertises are unreachable, for example behind NAT; only these are then used.
+   * Addresses of the other cluster, each host:port. Required for the type public, and on at least one side of a link with a pre-shared key. Otherwise set them only if the addresses that the other cluster advertises are unreachable, for example behind NAT; only these are then used.
    *
    * @minItems 1
    * @maxItems 100
@@ -38,6 +38,10 @@ export interface ClusterLinkSpec {
    * The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
    */
   tokenSecret?: string | undefined;
+  /**
+   * The name of a Secret in namespace muster-system whose entry "key" contains a random key of 32 to 1024 characters. Two clusters whose links have the same key become linked without a token; at least one needs addresses. A key serves one link, once; the Ready condition reports a missing, weak or used key. Setting it requires permission to read that Secret.
+   */
+  preSharedKeySecret?: string | undefined;
   /**
    * How long the token is valid after the link is created: a number and one of the units S, M, H, d and w. Default 15d.
    */
@@ -92,7 +96,7 @@ export interface ClusterLinkStatus {
    */
   activeMembers?: string | undefined;
   /**
-   * pending: the token has not been used, or the fingerprint is not confirmed. active: both sides have authenticated each other.
+   * pending: the token or key has not been used, or the fingerprint is not confirmed. active: both sides have authenticated each other.
    */
   identityStatus?: ('pending' | 'active') | undefined;
   /**

@@ -26,6 +26,10 @@ export interface MemberSpec {
    */
   clientAddresses?: string[] | undefined;
   /**
+   * The name of a Secret in namespace muster-system whose entry "key" contains a random key of 32 to 1024 characters. The host then joins with "muster join --key-file", and no token is issued. A key serves one Member, once; the Joined condition reports a missing, weak or used key. Setting it requires permission to read that Secret and the Secret join-token-NAME.
+   */
+  preSharedKeySecret?: string | undefined;
+  /**
    * A free-form description.
    */
   description?: string | undefined;

@@ -220,6 +220,8 @@ export const gatedFields: readonly GatedField[] = [
   [7, operations, 'status', 'formerRoot'],
   [7, gitRepositories, 'spec', 'decryptionSecretName'],
   [7, gitRepositories, 'spec', 'dependsOn'],
+  [7, members, 'spec', 'preSharedKeySecret'],
+  [7, clusterLinks, 'spec', 'preSharedKeySecret'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

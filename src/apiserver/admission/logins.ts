@@ -51,22 +51,25 @@ function findCertificateProblem(
 }
 
 /**
- * The same check for a link through which another cluster logs in here. Its creator must also be allowed to read its token
- * Secret.
+ * The same check for a link through which another cluster logs in here. Its creator must also be allowed to read the Secret
+ * with its token or its pre-shared key.
  */
 export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'clusterlinks' || object === undefined) return undefined;
   const link = object as unknown as ClusterLink; // the schema has checked it
-  const { tokenSecret: name, tokenExpiry } = link.spec;
+  const { tokenSecret, tokenExpiry, preSharedKeySecret } = link.spec;
+  const old = (stored as ClusterLink | undefined)?.spec; // the schema has checked it
+  const hasNewKey = preSharedKeySecret !== old?.preSharedKeySecret;
   const before = stored === undefined ? [] : groupsOf(stored);
-  // A longer expiry can revive an expired token, which grants all of the link's groups.
-  const isOffered = (stored as ClusterLink | undefined)?.spec.tokenExpiry !== tokenExpiry;
+  // A longer expiry can revive an expired token, and a new key can admit a new peer. Either gets all of the link's groups.
+  const isOffered = old?.tokenExpiry !== tokenExpiry || hasNewKey;
   const added = groupsOf(object).filter((one) => isOffered || !before.includes(one));
   if (acceptsInboundRequests(link) && (stored === undefined || isOffered || added.length > 0)) {
     checkMayActAs(user, { name: linkUserName(place.name), groups: added }, authorizer);
   }
-  if (stored === undefined && name !== undefined) {
+  const name = tokenSecret ?? preSharedKeySecret;
+  if ((stored === undefined || hasNewKey) && name !== undefined) {
     requirePermission(authorizer, user, {
       verb: 'get',
       group: '',

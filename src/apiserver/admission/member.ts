@@ -3,7 +3,13 @@ import type { Member } from '../../api/generated/member.ts';
 import { cephDisks, clusters, members, networks, storagePools } from '../../api/generated/resources.ts';
 import { listStrayIdsToDiscard } from '../../api/healing/strays.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { cloudObjectNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
+import {
+  cloudObjectNames,
+  clusterName,
+  nameHostRecord,
+  renameAnnotation,
+  systemNamespace,
+} from '../../api/names.ts';
 import { requirePermission } from '../authz/authorizer.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
@@ -11,6 +17,8 @@ import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
+
+const readingSecrets = { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace };
 
 /** The permissions for the writes that the controller makes to carry out `spec.evacuation.remove`. */
 const removalRights = (name: string) => [
@@ -35,6 +43,11 @@ export const admitMemberChange: AdmissionRule = (
   if (after.spec.evacuation?.remove === true && before?.spec.evacuation?.remove !== true)
     for (const right of removalRights(place.name))
       requirePermission(authorizer, user, { ...right, group: musterGroup });
+  const { preSharedKeySecret } = after.spec;
+  // A host that joins gets the CA's key, so choosing its key also requires the permission that its token would.
+  if (preSharedKeySecret !== undefined && preSharedKeySecret !== before?.spec.preSharedKeySecret)
+    for (const name of [preSharedKeySecret, `join-token-${place.name}`])
+      requirePermission(authorizer, user, { ...readingSecrets, name });
   const used = before && findDiscardInUse(before, after);
   // Refuse to discard a stray volume in use: the request would wait, and erase the volume whenever its instance stops.
   if (used !== undefined)

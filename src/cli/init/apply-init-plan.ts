@@ -75,8 +75,7 @@ export async function applyInitPlan(plan: InitPlan, deps: InitDeps): Promise<voi
     const clients = (plan.clientAddresses ?? []).flatMap((address) => ['--client-address', address]);
     const common = [...where, ...clients, '--no-run'];
     if (plan.kind === 'bootstrap') await daemon.run(['init', ...common, ...describeFirst(plan)]);
-    else
-      await daemon.run(['join', ...common, ...describeOwnParts(plan), '--token', '-'], await findToken(plan));
+    else await runJoin(daemon, plan, ['join', ...common, ...describeOwnParts(plan)]);
   }
   if (!(await isServing(deps))) report(`musterd ${await daemon.start(dataDir)}.`);
   await awaitMember(plan, deps);
@@ -109,8 +108,13 @@ function describeOwnParts({ memberConfig }: JoinPlan): readonly string[] {
   ]);
 }
 
-async function findToken({ by }: JoinPlan): Promise<string> {
-  return 'token' in by ? by.token : fetchToken(by, systemClock);
+/** Passes the token or the key on standard input, where other users cannot see it. */
+async function runJoin(daemon: Daemon, { by }: JoinPlan, args: readonly string[]): Promise<void> {
+  if ('key' in by) {
+    const target = ['--name', by.name, '--address-of-member', by.addressOfMember];
+    return daemon.run([...args, ...target, '--wait', String(by.waitSeconds), '--key-file', '-'], by.key);
+  }
+  return daemon.run([...args, '--token', '-'], 'token' in by ? by.token : await fetchToken(by, systemClock));
 }
 
 /** Returns the name of the member that the plan creates. */

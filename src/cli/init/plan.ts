@@ -6,6 +6,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
+import type { KeyCredential } from '../../membership/client/pre-shared-key.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
 import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../host/maas/maas-server.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -44,7 +45,7 @@ export interface BootstrapPlan {
 
 export interface JoinPlan {
   readonly kind: 'join';
-  readonly by: FetchTokenOptions | { readonly token: string };
+  readonly by: FetchTokenOptions | KeyCredential | { readonly token: string };
   readonly address: string;
   readonly clientAddresses?: readonly string[];
   readonly memberConfig: readonly PreseedMemberConfig[];

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { addBootstrapOptions } from './bootstrap-options.ts';
+import { keyFileOption, memberConfigOption, waitOption } from '../../membership/client/join-options.ts';
 import { lazyAction } from './flags.ts';
 
 const longestSessionSeconds = 3_600;
@@ -10,7 +11,7 @@ export function addJoinCommand(program: Command): void {
     .description('join this host to a cluster')
     .option('--discover', 'find a host on this network that runs "muster init --discover"')
     .option('--token <token>', 'the token from "muster cluster add NAME" on a member')
-    .option('--name <name>', 'with --discover: name of this member; default: the host name')
+    .option('--name <name>', 'with --discover or --key-file: name of this member; default: the host name')
     .option(
       '--address <host:port>',
       'address at which the other members reach this one; default: that of the default route',
@@ -24,6 +25,12 @@ export function addJoinCommand(program: Command): void {
       longestSessionSeconds,
     )
     .addOption(dataDirOption())
+    .addOption(
+      keyFileOption().conflicts(['discover', 'token', 'initiatorAddress', 'lookupTimeout', 'sessionTimeout']),
+    )
+    .option('--address-of-member <host:port>', 'with --key-file: any member of the cluster')
+    .addOption(waitOption().conflicts(['discover', 'token']))
+    .addOption(memberConfigOption())
     .action(lazyAction(async () => (await import('../join.ts')).joinHost));
 }
 

@@ -8,26 +8,39 @@ import { ignoreCodes } from '../../base/system-code-of.ts';
 import { writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { fetchMemberConfigQuestions } from '../../membership/client/find-reachable-member.ts';
 import type { MemberConfigEntry } from '../../membership/client/join-protocol.ts';
+import type { KeyCredential } from '../../membership/client/pre-shared-key.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { removeMemberFiles, writeMemberFiles } from '../../membership/files/write-member.ts';
 import { joinCluster } from '../../membership/joining/join-cluster.ts';
 import { createPrivateKeyPem } from '../../membership/pki/keys.ts';
+import { fetchJoinTicket } from '../../membership/preshared/fetch-join-ticket.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 import { printProgress } from '../print-progress.ts';
 import { listenFlagsToConfig, prepareMember, type PrepareFlags } from './prepare.ts';
 
-export interface JoinFlags extends PrepareFlags {
-  readonly token: string;
+export interface HostFlags extends PrepareFlags {
   readonly memberConfig: readonly MemberConfigEntry[];
+}
+
+export interface JoinFlags extends HostFlags {
+  readonly token: string;
 }
 
 /** Makes this host a member of the cluster that issued the token. */
 export async function joinMember(flags: JoinFlags): Promise<void> {
-  const token = await readToken(flags);
+  await joinWith(flags, await readToken(flags));
+}
+
+/** Makes this host a member of the cluster that has a Member with this name and this pre-shared key. */
+export async function joinMemberWithKey(flags: HostFlags, credential: KeyCredential): Promise<void> {
+  await joinWith(flags, credential);
+}
+
+async function joinWith(flags: HostFlags, credential: JoinToken | KeyCredential): Promise<void> {
   await prepareMember(flags, { mayHoldInstances: true }, async (dataDir) => {
     try {
-      await join(dataDir, flags, token);
+      await join(dataDir, flags, credential);
     } catch (error) {
       // The key is kept, because a join whose response was lost can be repeated only with the same key.
       await removeMemberFiles(dataDir);
@@ -51,16 +64,22 @@ async function readToken({ token }: JoinFlags): Promise<JoinToken> {
   return decodeJoinToken(token === '-' ? await text(process.stdin) : token);
 }
 
-async function join(dataDir: DataDir, flags: JoinFlags, token: JoinToken): Promise<void> {
+async function join(
+  dataDir: DataDir,
+  flags: HostFlags,
+  credential: JoinToken | KeyCredential,
+): Promise<void> {
   const stop = new AbortController();
   const interrupt = (): void => stop.abort(new OperatorError('joining was interrupted'));
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
     const { address, memberConfig } = flags;
     const keyPem = await ensureKey(dataDir);
+    const host = { keyPem, clock: systemClock, report: printProgress };
+    const token = 'key' in credential ? await fetchJoinTicket(credential, host, stop.signal) : credential;
     const release = { version: readVersion(), featureLevels: readFeatureLevels() };
     const { clusterId, id, authority, exchange, certPem, peers } = await joinCluster(
-      { token, address, keyPem, ...release, memberConfig, clock: systemClock, report: printProgress },
+      { ...host, ...release, token, address, memberConfig },
       stop.signal,
     );
     const name = token.serverName;

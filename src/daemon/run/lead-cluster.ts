@@ -31,6 +31,7 @@ import { reconcileEssentials } from '../../membership/founding/reconcile-essenti
 import { revokeJoinTokens } from '../../membership/joining/sweep-tokens.ts';
 import { reconcileLinks } from '../../membership/links/reconcile-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
+import { createMemberKeyControl } from '../../membership/preshared/member-key.ts';
 import { runUnlessRenaming } from '../../membership/renaming/run-under-one-name.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
@@ -115,6 +116,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       compileExpression: compilePlacementExpression,
       offerJoinToken: (name, either) =>
         ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),
+      preSharedKeys: createMemberKeyControl(common),
       revokeJoinTokens: (name, either) => revokeJoinTokens(common, name, either),
       clusters,
       connectAsRequester: (user) =>

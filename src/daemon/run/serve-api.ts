@@ -15,6 +15,7 @@ import { createJoinRoute } from '../../membership/joining/join-route.ts';
 import { createLinkProxy } from '../../membership/links/link-proxy.ts';
 import { createLinkRoute } from '../../membership/links/link-route.ts';
 import { signClientCertificate } from '../../membership/pki/certificates.ts';
+import { createKeyRoute } from '../../membership/preshared/key-route.ts';
 import { createReleaseCheck } from '../../membership/validity/check-release.ts';
 import { createRaftNodesRoute } from '../../membership/validity/raft-nodes-route.ts';
 import { createMembershipRoutes } from '../../membership/validity/membership-route.ts';
@@ -110,6 +111,7 @@ export async function serveApi(
       createReachabilityRoute(deps),
       createJoinRoute(deps),
       createTrustRoute(deps),
+      createKeyRoute(deps),
       createLinkRoute({ ...deps, links }),
       createBackupRoute(deps),
       createWebhookRoute(deps),

@@ -11,6 +11,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createChangeWaiter } from '../../runtime/create-change-waiter.ts';
 import { trustPasswordSecretRef } from '../client/trust-password.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
+import { revokeAllKeys } from '../preshared/member-key.ts';
 import { createImmediateRotation } from './change-rotation.ts';
 import type { CompromisedMemberTombstone, StoredRotation } from './stored-rotation.ts';
 
@@ -18,7 +19,7 @@ export interface ReplaceKeysDeps {
   readonly store: StoreReader;
   readonly record: StoredRotation;
   /** Authenticates as a controller, in this term. */
-  readonly clusterApi: Pick<ClusterApi, 'delete'>;
+  readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'update'>;
   readonly authority: KeyedCertificate;
   readonly term: number;
   readonly clock: Clock;
@@ -78,7 +79,7 @@ function findLeaks(store: StoreReader): readonly CompromisedMemberTombstone[] {
 
 /** Starts the key rotation and marks the tombstones as handled, in one write. Every pass retries until that commits. */
 async function replace(
-  { record, clusterApi, authority, term, clock, logger }: ReplaceKeysDeps,
+  { store, record, clusterApi, authority, term, clock, logger }: ReplaceKeysDeps,
   leaks: readonly CompromisedMemberTombstone[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -86,6 +87,8 @@ async function replace(
   const exchange = await createImmediateRotation({ authority, clock });
   // An attacker with the member's disk can run a dictionary attack on the trust password's hash.
   await clusterApi.delete(secrets, trustPasswordSecretRef, { tombstone: { cause: 'Revoked' } }, signal);
+  // That disk has every Secret, and so every pre-shared key.
+  await revokeAllKeys({ store, clusterApi }, signal);
   if (!(await record.write(exchange, { revision, term, leaks }, signal))) return;
   const members = leaks.map(({ tombstone }) => tombstone.name);
   logger.warn({ members }, "rotated the cluster's keys: the old ones were on a compromised host");

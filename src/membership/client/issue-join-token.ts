@@ -53,6 +53,13 @@ export async function issueJoinToken(
   if (items.some(({ metadata, status }) => metadata.name === memberName && status?.id !== undefined)) {
     throw new JoinTokenError(`the cluster already has a member named ${memberName}`);
   }
+  if (
+    items.some(({ metadata, spec }) => metadata.name === memberName && spec.preSharedKeySecret !== undefined)
+  ) {
+    throw new JoinTokenError(
+      `Member ${memberName} has a pre-shared key; join with "muster join --key-file", or remove its spec.preSharedKeySecret`,
+    );
+  }
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (isWitness && lacksFeature(cluster?.status, 'witnesses'))
     throw new JoinTokenError(`a witness ${describeMissingFeature(cluster?.status, 'witnesses')}`);

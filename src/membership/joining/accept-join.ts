@@ -14,14 +14,14 @@ import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { CurrentCaHolder } from '../authority/current-ca-holder.ts';
 import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
 import { findDnsResolutionProblem, type NameResolver } from '../addresses/resolve-names.ts';
-import type { StoredJoinToken } from '../client/join-token-secret.ts';
+import { findJoinTicket } from '../preshared/join-ticket.ts';
 import { signMemberCertificate, type KeyedCertificate } from '../pki/certificates.ts';
 import { parsePublicKey, pinOfKey } from '../pki/keys.ts';
 import { applyMemberConfig, checkMemberConfig, readMemberConfigTargets } from './apply-member-config.ts';
 import { parseJoinRequest, type JoinRequest, type JoinQuestionsResponse } from '../client/join-protocol.ts';
 import type { JoinResponse } from './join-cluster.ts';
 import { listMemberConfigQuestions } from './member-config.ts';
-import { claimToken, findToken } from './token-claim.ts';
+import { claimToken, findToken, refuseUnknownToken, type PresentedToken } from './token-claim.ts';
 
 export interface AcceptJoinDeps {
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'mergePatch' | 'update'>;
@@ -48,22 +48,22 @@ export async function acceptJoin(
   const request = parseJoinRequest(body);
   if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
-  const found = await findToken(deps, { ...request, publicKeySha256 }, signal);
+  const credential = await findCredential(deps, { ...request, publicKeySha256 }, signal);
   checkRequest(deps, request, publicKeySha256);
   await checkName(deps, request);
   await checkRelease(deps, request, signal);
   await checkDeclaration(deps.clusterApi, request, signal);
   const { memberConfig = [] } = request;
-  if (memberConfig.length > 0 && (await joinsAsWitness(deps.clusterApi, found.token, signal)))
+  if (memberConfig.length > 0 && credential.isWitness)
     throw apiError('BadRequest', 'member_config: a witness has no pools or networks; omit it');
   await checkMemberConfig(deps.clusterApi, request.name, memberConfig, signal);
-  await claimToken(deps, found, publicKeySha256, signal);
+  await credential.claim();
 
   const peer = describePeer(deps, request, publicKeySha256);
   await deps.membership.add(peer, signal);
   await applyMemberConfig(deps.clusterApi, peer.name, memberConfig, signal);
   await ensureMember(deps.clusterApi, peer, signal);
-  if (found.token.isWitness === true) await addWitnessRole(deps.clusterApi, peer.name, signal);
+  if (credential.isWitness) await addWitnessRole(deps.clusterApi, peer.name, signal);
   const host = requireAddress(request.address).host;
   const certificate = { name: request.name, hosts: [host], publicKeyPem: request.publicKey };
   deps.logger.info({ member: peer.name, address: peer.address, id: peer.id }, 'a member has joined');
@@ -82,7 +82,7 @@ export async function acceptJoin(
 
 /** Returns the member-specific settings that a host with a valid token may choose. Changes nothing. */
 export async function serveMemberConfigQuestions(
-  deps: Pick<AcceptJoinDeps, 'authority' | 'clusterApi' | 'memberName'>,
+  deps: Pick<AcceptJoinDeps, 'authority' | 'clock' | 'clusterApi' | 'memberName'>,
   body: unknown,
   provenKeySha256: string | undefined,
   signal: AbortSignal,
@@ -90,8 +90,8 @@ export async function serveMemberConfigQuestions(
   const request = parseJoinRequest(body);
   if ('problem' in request) throw apiError('BadRequest', `invalid join request: ${request.problem}`);
   const publicKeySha256 = provePossession(request, provenKeySha256);
-  const { token } = await findToken(deps, { ...request, publicKeySha256 }, signal);
-  if (await joinsAsWitness(deps.clusterApi, token, signal)) return { questions: [] };
+  const credential = await findCredential(deps, { ...request, publicKeySha256 }, signal);
+  if (credential.isWitness) return { questions: [] };
   return {
     questions: listMemberConfigQuestions(
       await readMemberConfigTargets(deps.clusterApi, signal),
@@ -111,12 +111,29 @@ export async function ensureMember(
   await clusterApi.create(members, member, signal).catch(ignoreReasons('AlreadyExists'));
 }
 
-async function joinsAsWitness(
-  clusterApi: Pick<ClusterApi, 'get'>,
-  token: StoredJoinToken,
+interface JoinCredential {
+  readonly isWitness: boolean;
+  /** Uses up the token or the pre-shared key. */
+  readonly claim: () => Promise<void>;
+}
+
+/** Throws unless the host has a valid token, or a ticket if its Member has a pre-shared key. */
+async function findCredential(
+  deps: Pick<AcceptJoinDeps, 'authority' | 'clock' | 'clusterApi'>,
+  presented: PresentedToken,
   signal: AbortSignal,
-): Promise<boolean> {
-  return token.isWitness ?? isWitness(await clusterApi.get(members, { name: token.memberName }, signal));
+): Promise<JoinCredential> {
+  const member = await deps.clusterApi.get(members, { name: presented.name }, signal);
+  if (member?.spec.preSharedKeySecret !== undefined) {
+    const claim = await findJoinTicket(deps, member, presented, signal);
+    if (claim === undefined) throw refuseUnknownToken(presented.name);
+    return { isWitness: isWitness(member), claim };
+  }
+  const found = await findToken(deps, presented, signal);
+  return {
+    isWitness: found.token.isWitness ?? isWitness(member),
+    claim: () => claimToken(deps, found, presented.publicKeySha256, signal),
+  };
 }
 
 /** The Member may have been declared with other roles. Its host has not started yet, so it has created nothing. */

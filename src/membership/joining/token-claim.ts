@@ -43,7 +43,7 @@ export async function findToken(
   const token = stored === undefined ? undefined : parseJoinTokenSecret(stored);
   const isRight = isSameSecret(hashJoinSecret(presented.secret), token?.secretSha256 ?? '0'.repeat(64));
   if (stored === undefined || token === undefined || !isRight || token.memberName !== presented.name) {
-    throw refuse(presented.name, 'it was already used, was replaced by a newer one, or never existed');
+    throw refuseUnknownToken(presented.name);
   }
   if (!isTokenIssuedUnderCa(token, authority.certPem)) {
     throw refuse(presented.name, "the cluster's CA was rotated after it was created");
@@ -85,6 +85,10 @@ export async function claimToken(
 
 export function isExpired({ expiresAt }: StoredJoinToken, nowMs: number): boolean {
   return expiresAt !== '' && !(Date.parse(expiresAt) > nowMs);
+}
+
+export function refuseUnknownToken(memberName: string): Error {
+  return refuse(memberName, 'it was already used, was replaced by a newer one, or never existed');
 }
 
 function refuse(memberName: string, why: string): Error {

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { isIP } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
 import type { LinkPeer, PublicSiteTrust } from '../../api/link/link-secrets.ts';
 import { memberServerName } from '../../api/names.ts';
@@ -21,6 +21,8 @@ export interface LinkTrust {
   readonly serverName: string;
   readonly isPeer: (certificate: X509Certificate) => boolean;
   readonly context?: SecureContext | undefined;
+  /** The address comes from this host's operator, so its name is resolved as usual, with search domains. */
+  readonly isLocal?: boolean;
 }
 
 // The limit of addresses per address family. No more could be tried within the connect timeout.
@@ -61,16 +63,17 @@ export async function dialMember(
 ): Promise<TLSSocket> {
   refuseIfIsolated(`contact ${address}`);
   using deadline = createDeadline(clock, connectMs, 'connecting', signal);
+  // Node tries the addresses of a name itself, so it always asks for all of them.
+  const lookup: LookupFunction = (name, _all, found) => {
+    lookUpName(name, deadline.signal).then(
+      (addresses) => found(null, [...addresses]),
+      (error: unknown) => found(new Error(describeError(error)), []),
+    );
+  };
   const socket = connect({
     ...requireAddress(address),
     ...(trust.context === undefined ? {} : { secureContext: trust.context }),
-    // Node tries the addresses of a name itself, so it always asks for all of them.
-    lookup: (name, _all, found) => {
-      lookUpName(name, deadline.signal).then(
-        (addresses) => found(null, [...addresses]),
-        (error: unknown) => found(new Error(describeError(error)), []),
-      );
-    },
+    ...(trust.isLocal === true ? {} : { lookup }),
     servername: trust.serverName,
     ALPNProtocols: ['http/1.1'],
     minVersion: 'TLSv1.3',

@@ -79,6 +79,7 @@ async function createRecord(link: ClusterLink, clock: Clock): Promise<LinkRecord
   if (linkTypeOf(link) === 'public') return { uid };
   const keyPem = createPrivateKeyPem();
   const own = { keyPem, certPem: await createSelfSignedCertificate(keyPem, 'muster-link', clock.now()) };
-  const isIssuing = acceptsInboundRequests(link) && link.spec.tokenSecret === undefined;
+  const { tokenSecret, preSharedKeySecret } = link.spec;
+  const isIssuing = acceptsInboundRequests(link) && (tokenSecret ?? preSharedKeySecret) === undefined;
   return { uid, own, ...(isIssuing ? { secret: randomBytes(32).toString('hex') } : {}) };
 }

@@ -2,13 +2,15 @@ import { secrets } from '../../api/builtin.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterLinks } from '../../api/generated/resources.ts';
-import { linkRecordSecretName } from '../../api/link/link-secrets.ts';
+import { linkRecordSecretName, type LinkPeer } from '../../api/link/link-secrets.ts';
 import { linkTokenSecretName, linkTypeOf } from '../../api/link/link.ts';
 import { controllerComponent, systemNamespace } from '../../api/names.ts';
 import { parseKey } from '../../api/resource.ts';
+import { viewStore } from '../../apiserver/admission/store-view.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
 import { describeLink, type LinkCheckResult } from '../../reconcilers/clusterlink/link-status.ts';
 import type { Random } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -17,6 +19,7 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { offerLinkKey } from '../preshared/link-key.ts';
 import { publishLinkToken, removeToken, redeemLinkToken } from './exchange-token.ts';
 import { beginLinkReconcile, type LinkReconcileContext } from './link-reconcile-context.ts';
 import { listOwnAddresses } from './link-protocol.ts';
@@ -26,6 +29,7 @@ import { probePublicLink } from './probe-public-link.ts';
 export interface LinksDeps {
   /** Authenticates as a controller. */
   readonly clusterApi: ClusterApi;
+  readonly store: StoreReader;
   readonly members: Pick<Informer<Member>, 'list' | 'synced'>;
   readonly memberName: string;
   readonly clock: Clock;
@@ -69,13 +73,18 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
 
 /** Whether an inactive link uses this Secret. Active links are skipped: each probe may update their Secret, and would loop. */
 function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
-  const own = [spec.tokenSecret, linkRecordSecretName(name).name, linkTokenSecretName(name).name];
+  const own = [
+    spec.tokenSecret,
+    spec.preSharedKeySecret,
+    linkRecordSecretName(name).name,
+    linkTokenSecretName(name).name,
+  ];
   return status?.identityStatus !== 'active' && own.includes(secretName);
 }
 
 async function tend(
   link: ClusterLink | undefined,
-  { clusterApi, members, clock, events }: LinksDeps & { readonly events: EventRecorder },
+  { clusterApi, store, members, clock, events }: LinksDeps & { readonly events: EventRecorder },
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   if (link === undefined || link.metadata.deletionTimestamp !== undefined) return undefined;
@@ -85,7 +94,7 @@ async function tend(
     clock,
     signal,
   });
-  const finding = pass === undefined ? missKey(link) : await examine(pass);
+  const finding = pass === undefined ? missKey(link) : await examine(pass, store);
   const { status, news, recheckMs } = describeLink(link, finding, clock.now());
   const draft = { ...link, status };
   await commit(
@@ -103,10 +112,11 @@ function missKey({ metadata, status }: ClusterLink): LinkCheckResult {
   return { kind: 'pending', reason: 'KeyMissing', message, fingerprint: status?.fingerprint };
 }
 
-async function examine(pass: LinkReconcileContext): Promise<LinkCheckResult> {
+async function examine(pass: LinkReconcileContext, store: StoreReader): Promise<LinkCheckResult> {
   const { link } = pass;
   if (linkTypeOf(link) === 'public') return probePublicLink(pass);
-  const { tokenSecret } = link.spec;
+  const { tokenSecret, preSharedKeySecret } = link.spec;
+  if (preSharedKeySecret !== undefined) return examineWithKey(pass, store);
   if (pass.record().peer === undefined && tokenSecret !== undefined) {
     const pending = await redeemLinkToken(pass, tokenSecret);
     if (pending !== undefined) return pending;
@@ -114,7 +124,24 @@ async function examine(pass: LinkReconcileContext): Promise<LinkCheckResult> {
   const { peer } = pass.record();
   if (peer === undefined) return publishLinkToken(pass);
   if (link.status?.identityStatus !== 'active') await removeToken(pass);
-  return linkTypeOf(link) === 'inbound'
+  return checkPeer(pass, peer);
+}
+
+/** An established link offers its key too, because a new one restores a link that the other cluster has created again. */
+async function examineWithKey(pass: LinkReconcileContext, store: StoreReader): Promise<LinkCheckResult> {
+  const { peer: former } = pass.record();
+  const before = former && (await checkPeer(pass, former));
+  // An offer would only wait for the same timeouts again, and delay the report on which a failover depends.
+  if (before?.kind === 'asked' && before.members.every(({ state }) => state === 'Unreachable')) return before;
+  const pending = await offerLinkKey(pass, viewStore(store));
+  const { peer } = pass.record();
+  if (peer === undefined)
+    return pending ?? { kind: 'pending', reason: 'Waiting', message: 'the key is being exchanged' };
+  return before?.fingerprint === peer.fingerprint ? before : checkPeer(pass, peer);
+}
+
+async function checkPeer(pass: LinkReconcileContext, peer: LinkPeer): Promise<LinkCheckResult> {
+  return linkTypeOf(pass.link) === 'inbound'
     ? { kind: 'accepted', fingerprint: peer.fingerprint }
     : probeLinkedCluster(pass, peer);
 }

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
 import { readPeerKeySha256 } from '../../apiserver/authn/links.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -14,6 +15,8 @@ export interface LinkedMemberRequest {
   readonly path: string;
   /** The body to POST, if any. */
   readonly content?: object;
+  /** Instead of `content`, for a body that depends on the connection. */
+  readonly buildContent?: (socket: TLSSocket) => object;
 }
 
 export type LinkedMemberResponse =
@@ -50,7 +53,7 @@ export async function requestLinkedMember(
 }
 
 async function exchange(
-  { address, path, content }: LinkedMemberRequest,
+  { address, path, content: given, buildContent }: LinkedMemberRequest,
   trust: LinkTrust,
   clock: Clock,
   signal: AbortSignal,
@@ -58,6 +61,7 @@ async function exchange(
   const socket = await dialMember(address, trust, clock, signal);
   try {
     const key = readPeerKeySha256(socket) ?? '';
+    const content = buildContent?.(socket) ?? given;
     const method = content === undefined ? 'GET' : 'POST';
     const headers = { host: address, 'content-type': 'application/json', 'user-agent': 'muster' };
     const asked = request({ createConnection: () => socket, method, path, headers, signal });

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** Rate-limits password attempts, per address and in total. */
+/** Rate-limits attempts to guess a secret, per address and in total. */
 export interface AttemptLimit {
   /** Returns the milliseconds until this address may try again, or 0. */
   waitMs(address: string): number;
@@ -13,14 +13,24 @@ interface Failures {
   readonly lastMs: number;
 }
 
-const freeFailures = 3;
+export interface AttemptPolicy {
+  /** After this many failures, an address waits twice as long after each further one. */
+  readonly freeFailures: number;
+  readonly longestWaitMs: number;
+  /** From all addresses together. */
+  readonly failuresPerMinute: number;
+}
+
+const passwordPolicy: AttemptPolicy = { freeFailures: 3, longestWaitMs: 15 * 60_000, failuresPerMinute: 20 };
 const firstWaitMs = 1_000;
-const longestWaitMs = 15 * 60_000;
 const forgetMs = 60 * 60_000;
 const maxAddresses = 1_000;
-const overall = { failures: 20, withinMs: 60_000 };
 
-export function createAttemptLimit(clock: Pick<Clock, 'monotonicMs'>): AttemptLimit {
+export function createAttemptLimit(
+  clock: Pick<Clock, 'monotonicMs'>,
+  { freeFailures, longestWaitMs, failuresPerMinute }: AttemptPolicy = passwordPolicy,
+): AttemptLimit {
+  const overall = { failures: failuresPerMinute, withinMs: 60_000 };
   const byAddress = new Map<string, Failures>();
   const recent: number[] = [];
 

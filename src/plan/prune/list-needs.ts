@@ -86,6 +86,9 @@ const implied = new Map<AnyResource, (object: never, view: StoreView) => readonl
     kinds.clusterLinks,
     ({ spec, status }: types.ClusterLink) => [
       spec.tokenSecret !== undefined && status?.fingerprint === undefined && usesSecret(spec.tokenSecret),
+      spec.preSharedKeySecret !== undefined &&
+        status?.fingerprint === undefined &&
+        usesSecret(spec.preSharedKeySecret),
     ],
   ],
   [
@@ -117,8 +120,12 @@ const implied = new Map<AnyResource, (object: never, view: StoreView) => readonl
   ],
   [
     kinds.members,
-    ({ spec }: types.Member) =>
-      memberSettings(spec).groups.map((name) => blocks(kinds.clusterGroups, { name })),
+    ({ spec, status }: types.Member) => [
+      ...memberSettings(spec).groups.map((name) => blocks(kinds.clusterGroups, { name })),
+      spec.preSharedKeySecret !== undefined &&
+        status?.id === undefined &&
+        usesSecret(spec.preSharedKeySecret),
+    ],
   ],
   [
     kinds.networkZones,

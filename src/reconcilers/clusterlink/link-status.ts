@@ -44,16 +44,33 @@ const pendingRecheckMs = {
   TokenIssued: usualMs,
   Unconfirmed: usualMs,
   FingerprintMismatch: usualMs,
+  WaitingForPeer: usualMs,
+  KeyRefused: usualMs,
+  KeyShared: usualMs,
+  KeySecretMissing: seldomMs,
+  KeyWeak: seldomMs,
+  KeyUsed: seldomMs,
   KeyMissing: seldomMs,
   TokenMissing: seldomMs,
   TokenRefused: seldomMs,
   TokenExpired: seldomMs,
 };
-const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirmed', 'Waiting']);
+const expectedReasons = new Set([
+  'Active',
+  'Accepted',
+  'TokenIssued',
+  'Unconfirmed',
+  'Waiting',
+  'WaitingForPeer',
+]);
 const maxNamed = 5;
 
 export function describeLink(link: ClusterLink, finding: LinkCheckResult, nowMs: number): LinkStatusReport {
-  const { conditionText, recheckMs, ...facts } = evaluate(finding);
+  const { conditionText: found, recheckMs, ...facts } = evaluate(finding);
+  const needsKey = found.reason === 'Unauthenticated' && link.spec.preSharedKeySecret !== undefined;
+  const conditionText = needsKey
+    ? { ...found, message: `${found.message}; to link again, commit a new key on both sides` }
+    : found;
   const status: Status = {
     ...facts,
     type: linkTypeOf(link),

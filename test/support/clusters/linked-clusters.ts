@@ -10,6 +10,7 @@ import { linkTokenSecretName } from '../../../src/api/link/link.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { useTestCluster, type TestCluster, type TestClusterOptions } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
+import { createKey, putKey } from './pre-shared-keys.ts';
 
 const { signal } = new AbortController();
 
@@ -30,6 +31,8 @@ export interface LinkedClustersOptions {
   readonly b: LinkedSide;
   /** False: they reach each other, and no more. */
   readonly isLinked?: boolean;
+  /** The link forms with a pre-shared key instead of a token. */
+  readonly hasKey?: true;
 }
 
 /** Registers mocha's hooks for two real clusters that reach each other, with a bidirectional link that is active. */
@@ -41,10 +44,15 @@ export function useLinkedClusters(options: LinkedClustersOptions): () => LinkedC
     if (options.isLinked === false) return;
     await using apiOfA = a().openApi(1);
     await using apiOfB = b().openApi(1);
-    await linkClusters(
-      { api: apiOfA, name: 'b', spec: { groups: [...(options.a.groups ?? [])] } },
-      { api: apiOfB, name: 'a', spec: { groups: [...(options.b.groups ?? [])] } },
-    );
+    const endOfA = { api: apiOfA, name: 'b', spec: { groups: [...(options.a.groups ?? [])] } };
+    const endOfB = { api: apiOfB, name: 'a', spec: { groups: [...(options.b.groups ?? [])] } };
+    if (options.hasKey === undefined) return linkClusters(endOfA, endOfB);
+    const key = createKey();
+    await Promise.all([
+      declareLink(endOfA, key, [b().lab.member(1).address]),
+      declareLink(endOfB, key, [a().lab.member(1).address]),
+    ]);
+    for (const end of [endOfA, endOfB]) await waitForLink(end, 'Active');
   });
   return () => ({ a: a(), b: b() });
 }
@@ -112,6 +120,14 @@ export async function takeLinkToken(end: LinkEnd, token: string): Promise<void> 
     { fieldManager: 'test', isForced: true },
     signal,
   );
+}
+
+/** Creates the link, and then the Secret `psk-NAME` with its pre-shared key. */
+export async function declareLink(end: LinkEnd, key: string, addresses?: readonly string[]): Promise<void> {
+  const preSharedKeySecret = `psk-${end.name}`;
+  const where = addresses && { addresses: [...addresses] };
+  await createLink({ ...end, spec: { ...end.spec, ...where, preSharedKeySecret } });
+  await putKey(end.api, preSharedKeySecret, key);
 }
 
 export function createLink({ api, name, spec = {} }: LinkEnd): Promise<ClusterLink> {

@@ -159,6 +159,10 @@ export function buildSurroundings() {
       subscribe: () => () => undefined,
     },
     revokeJoinTokens: () => Promise.resolve(),
+    preSharedKeys: {
+      expectHost: () => Promise.resolve({ reason: 'WaitingForHost', message: 'waiting for its host' }),
+      bind: () => Promise.resolve(),
+    },
     offerJoinToken: (name: string) => Promise.resolve(`muster-system/join-token-${name}`),
   };
 }

@@ -165,7 +165,7 @@ async function restore(
     `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );
   printProgress(
-    `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens`,
+    `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens or their pre-shared keys`,
   );
   if (entries.some(({ key }) => key.startsWith(storagePrefix(musterGroup, gitRepositories.plural))))
     printProgress(

@@ -44,6 +44,10 @@ describe('reconcilers/member/joined', () => {
       const member = buildMember('a', { status: id === undefined ? {} : { id } });
       const outcome = await runStep(joinTokenStep, member, {
         isInDatabase: () => isIn,
+        preSharedKeys: {
+          expectHost: () => assert.fail('it has no key'),
+          bind: () => assert.fail('it has no key'),
+        },
         offerToken: (member: string) => {
           seen.push(member);
           return Promise.resolve(secret);
