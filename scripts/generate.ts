@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { buildCommandPages } from './generate/build-command-pages.ts';
 import { buildDecisionIndex } from './generate/build-decision-index.ts';
 import { buildKindPages } from './generate/build-kind-pages.ts';
+import { buildKustomizeConfig } from './generate/build-kustomize-config.ts';
 import { buildMarksModule, buildMarksPage, parseMarks } from './generate/build-marks.ts';
 import { buildModules, findStaleModules, readKinds } from './generate/build-modules.ts';
 import { buildOwnWritesModule, buildOwnWritesPage, parseOwnWrites } from './generate/build-own-writes.ts';
@@ -29,6 +30,7 @@ await keep('src/api/generated', modules);
 await keepPart('docs/reference/who-writes-what.md', (text) => buildOwnWritesPage(ownWrites, text));
 await keepPart('docs/reference/labels-and-annotations.md', (text) => buildMarksPage(marks, text));
 await keepPart('docs/adr/index.md', () => buildDecisionIndex(join(root, 'docs/adr')));
+await keepPart('clients/kustomize.yaml', () => Promise.resolve(buildKustomizeConfig(kinds)));
 await keep('clients/schemas', buildSchemas(kinds));
 await keep('docs/reference/kinds', buildKindPages(kinds));
 // Not before: the programs import what was just written.

@@ -7,7 +7,14 @@ interface Declaration extends Omit<ReferenceField, 'kinds' | 'path'> {
   readonly embeds?: 'InstanceSpec' | 'InstanceTemplate' | 'Object';
 }
 
-type Declared = readonly [path: readonly string[], declaration: unknown];
+type Declared = readonly [path: readonly string[], declaration: unknown, mapKeyAt: number | undefined];
+
+export interface SpecReference extends Pick<ReferenceField, 'form' | 'kinds' | 'namespace' | 'path'> {
+  /** The kind that has the field. */
+  readonly owner: string;
+  /** The index of the `*` in the path that stands for the keys of a map, and not for the items of a list. */
+  readonly mapKeyAt: number | undefined;
+}
 
 const builtInKinds = ['ConfigMap', 'Namespace', 'Secret', 'ServiceAccount'];
 
@@ -18,6 +25,26 @@ export function listReferenceFields(
   const declared = readDeclarations(kinds);
   const ofSpec = listFields(declared.get('Instance') ?? [], []).filter(({ path }) => path[0] === 'spec');
   return Object.fromEntries([...declared].map(([kind, all]) => [kind, listFields(all, ofSpec)]));
+}
+
+/** Returns every reference that a manifest can have, also those on which no rename, deletion or restore acts. */
+export function listSpecReferences(kinds: readonly KindDefinition[]): readonly SpecReference[] {
+  const declared = readDeclarations(kinds);
+  const listOf = (owner: string): readonly SpecReference[] =>
+    (declared.get(owner) ?? []).flatMap(
+      ([path, { embeds, kind, ...rules }, mapKeyAt]): readonly SpecReference[] => {
+        if (path[0] !== 'spec') return [];
+        if (embeds !== 'InstanceSpec')
+          return kind === undefined ? [] : [{ ...rules, owner, path, kinds: [kind].flat(), mapKeyAt }];
+        return listOf('Instance').map((one) => ({
+          ...one,
+          owner,
+          path: [...path, ...one.path.slice(1)],
+          mapKeyAt: one.mapKeyAt === undefined ? undefined : one.mapKeyAt + path.length - 1,
+        }));
+      },
+    );
+  return [...declared.keys()].flatMap(listOf);
 }
 
 /** `src/api/generated/references.ts`. Throws if a text field lacks a valid `x-muster-ref`. */
@@ -43,7 +70,7 @@ export function buildReferencesModule(kinds: readonly KindDefinition[]): string 
 }
 
 function listFields(
-  all: readonly (readonly [readonly string[], Declaration])[],
+  all: readonly (readonly [readonly string[], Declaration, unknown])[],
   ofSpec: readonly ReferenceField[],
 ): readonly ReferenceField[] {
   return all.flatMap(([path, { embeds, kind = [], ...rules }]): readonly ReferenceField[] => {
@@ -86,8 +113,8 @@ function readDeclarations(kinds: readonly KindDefinition[]) {
       const all = ['spec', 'status']
         .flatMap((part) => listTexts(properties[part] ?? {}, [part]))
         .filter(([, declaration]) => declaration !== 'none')
-        .map(([path, declaration]) => {
-          if (isValid(declaration)) return [path, declaration] as const;
+        .map(([path, declaration, mapKeyAt]) => {
+          if (isValid(declaration)) return [path, declaration, mapKeyAt] as const;
           throw new Error(
             `${file}: ${path.join('.')} needs a valid x-muster-ref; see "Add a field" in CONTRIBUTING.md`,
           );
@@ -98,13 +125,14 @@ function readDeclarations(kinds: readonly KindDefinition[]) {
 }
 
 /** Lists the fields that could hold a name. One with an enum or a format cannot, nor can a condition. */
-function listTexts(schema: Schema, path: readonly string[]): readonly Declared[] {
+function listTexts(schema: Schema, path: readonly string[], mapKeyAt?: number): readonly Declared[] {
   const { additionalProperties, items = additionalProperties, properties = {} } = schema;
   const isText = schema.type === 'string' && (schema.enum ?? schema.format) === undefined;
   if (isText || schema['x-kubernetes-preserve-unknown-fields'] === true)
-    return [[path, schema['x-muster-ref']]];
-  if (typeof items === 'object') return listTexts(items, [...path, '*']);
+    return [[path, schema['x-muster-ref'], mapKeyAt]];
+  if (typeof items === 'object')
+    return listTexts(items, [...path, '*'], schema.type === 'array' ? mapKeyAt : path.length);
   return Object.entries(properties).flatMap(([name, one]) =>
-    name === 'conditions' ? [] : listTexts(one, [...path, name]),
+    name === 'conditions' ? [] : listTexts(one, [...path, name], mapKeyAt),
   );
 }
