@@ -62,6 +62,17 @@ aggregationRule:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  name: muster:git-planner
+  annotations:
+    muster.dev/description: Only plans for Git repositories, as a job for pull requests needs
+rules:
+  - apiGroups: [muster.dev]
+    resources: [gitrepositories]
+    verbs: [plan]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
   name: muster:aggregate-to-admin
   labels:
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
@@ -76,6 +87,10 @@ rules:
   - apiGroups: ['']
     resources: [serviceaccounts/token]
     verbs: [create]
+  # A plan runs as the repository's account. Held here so that muster:git-planner can be given to others.
+  - apiGroups: [muster.dev]
+    resources: [gitrepositories]
+    verbs: [plan]
   - apiGroups: [muster.dev]
     resources: [auditevents, permissions]
     verbs: [list]

@@ -100,6 +100,20 @@ export function exceedsSeverity(level: PlanSeverity, allowed: PlanSeverity): boo
   return planSeverities.indexOf(level) > planSeverities.indexOf(allowed);
 }
 
+export interface ObjectEffect {
+  readonly object: PlannedObject;
+  readonly effect: Effect;
+}
+
+/** Erasures come first, so that blocked or unplaceable objects cannot push them out of a truncated list. */
+export function listEffectsBySeverity({ objects }: Pick<Plan, 'objects'>): readonly ObjectEffect[] {
+  const rankOf = ({ effect: { type } }: ObjectEffect): number =>
+    type === 'Erase' ? effectTypes.length : effectTypes.indexOf(type);
+  return objects
+    .flatMap((object) => object.effects.map((effect) => ({ object, effect })))
+    .toSorted((a, b) => rankOf(b) - rankOf(a));
+}
+
 export const effectLabels: Readonly<Record<EffectType, string>> = {
   Create: 'create',
   Change: 'change',

@@ -16,6 +16,7 @@ import { formatKey } from '../api/resource.ts';
 import { formatTable } from '../base/format-table.ts';
 import { sanitizeLine } from '../base/sanitize-line.ts';
 import { requestOnce } from '../runtime/request.ts';
+import { formatPlanMarkdown } from './plan-markdown.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { formatJsonOrYaml } from './shared/output.ts';
 import { readManifestFiles } from './shared/read-manifest-files.ts';
@@ -32,7 +33,7 @@ interface PlanFlags {
   readonly repository?: string;
   readonly decryptionSecret?: string;
   readonly allow: PlanSeverity;
-  readonly output: 'json' | 'table' | 'yaml';
+  readonly output: 'json' | 'markdown' | 'table' | 'yaml';
 }
 
 const deadlineMs = 65_000;
@@ -55,7 +56,7 @@ export async function printPlan(connection: ClusterConnection, flags: PlanFlags)
   });
   checkObjects(plan, flags);
   for (const warning of plan.warnings) console.error(`Warning: ${sanitizeLine(warning)}`);
-  process.stdout.write(flags.output === 'table' ? formatPlan(plan) : formatJsonOrYaml(plan, flags.output));
+  process.stdout.write(formatAs(flags.output, plan));
   if (exceedsSeverity(plan.level, flags.allow))
     process.exitCode = exitCodeOffset + planSeverities.indexOf(plan.level);
 }
@@ -100,6 +101,11 @@ function requestPlan({ endpoint, signal }: ClusterConnection, spec: PlanSpec): P
       throw new Error('this member cannot compute plans; upgrade it first');
     },
   );
+}
+
+function formatAs(output: PlanFlags['output'], plan: Plan): string {
+  if (output === 'markdown') return formatPlanMarkdown(plan);
+  return output === 'table' ? formatPlan(plan) : formatJsonOrYaml(plan, output);
 }
 
 function formatPlan({ objects, counts, hidden }: Plan): string {

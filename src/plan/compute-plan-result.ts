@@ -20,6 +20,8 @@ import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { desiredStateOf } from '../runtime/commit.ts';
 import type { ApiRequest } from '../runtime/request.ts';
 import { buildRequest } from './build-request.ts';
+import { choosePlanUser } from './choose-plan-user.ts';
+import { concealChanges, ConcealingStore } from './conceal-secrets.ts';
 import { describeChangedFields } from './describe-change.ts';
 import { forecastAll } from './forecast.ts';
 import { listChanges, type ChangeList, type ListedChange } from './list-changes.ts';
@@ -30,12 +32,15 @@ import { Scenario } from './scenario.ts';
 import { summarizePlan } from './summarize.ts';
 
 /** Sends the caller's changes to a sandbox, and then forecasts their effects. */
-export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, user: User): Promise<Plan> {
+export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, caller: User): Promise<Plan> {
   const { signal } = exchange;
   const spec = readPlanSpec((await readObject(exchange, 'Plan')).value);
   await deps.store.readBarrier(signal);
-  using sandbox = new Sandbox(deps, exchange);
-  const list = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox });
+  const { user, concealsSecrets } = choosePlanUser(deps, caller, spec);
+  const store = concealsSecrets ? new ConcealingStore(deps.store) : deps.store;
+  using sandbox = new Sandbox({ ...deps, store }, exchange);
+  const listed = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox });
+  const list = concealsSecrets ? concealChanges(listed, sandbox.warnings) : listed;
   if (list.changes.some(({ object }) => object.kind === customResourceDefinitions.kind))
     sandbox.followDefinitions();
   const scenario = new Scenario(sandbox.store, deps.clock.now());

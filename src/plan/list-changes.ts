@@ -98,9 +98,8 @@ function listAsRepository(
   name: { readonly name: string; readonly namespace: string },
   parsed: ParsedCommit,
   kinds: KindResolver,
-  { sandbox, user }: Caller,
+  { sandbox }: Caller,
 ): ChangeList {
-  sandbox.checkMayRead(user, gitRepositories, name);
   const repository = sandbox.peek(gitRepositories, name);
   if (repository === undefined)
     throw apiError('NotFound', `GitRepository "${name.name}" not found in namespace ${name.namespace}`);

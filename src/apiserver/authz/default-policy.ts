@@ -91,8 +91,10 @@ const editing: readonly Partial<PolicyRule>[] = [
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['instances/log'] },
   { verbs: ['patch'], apiGroups: ['muster.dev'], resources: ['instances/state'] },
 ];
+const planningRepositories = { verbs: ['plan'], apiGroups: ['muster.dev'], resources: ['gitrepositories'] };
 const administering: readonly Partial<PolicyRule>[] = [
   ...editing,
+  planningRepositories,
   { verbs: allVerbs, apiGroups: [rbacGroup], resources: ['roles', 'rolebindings'] },
   // Creating a token gives the account's permissions, which a binding may have raised above those of "edit".
   { verbs: allVerbs, apiGroups: [''], resources: ['serviceaccounts'] },
@@ -120,6 +122,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
   ['admin', buildRole(...administering)],
   ['edit', buildRole(...editing)],
   ['view', buildRole(...viewing)],
+  ['muster:git-planner', buildRole(planningRepositories)],
   ['muster:link-source', buildRole(...sendingOverLink)],
   [
     'muster:link-peer',

@@ -28,7 +28,9 @@ export function addPlanCommand(program: Command): void {
         .default('changes'),
     )
     .addOption(
-      new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
+      new Option('-o, --output <form>', 'output format')
+        .choices(['table', 'json', 'yaml', 'markdown'])
+        .default('table'),
     )
     .addHelpText('after', exitCodes)
     .action(lazyClusterAction(async () => (await import('../plan.ts')).printPlan, planMs));

@@ -12,6 +12,7 @@ import {
   roleBindings,
   secrets,
   serviceAccounts,
+  type RoleBinding,
 } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { GitRepository } from '../../../src/api/generated/git-repository.ts';
@@ -23,12 +24,16 @@ import {
   notifiers,
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
+import { planPath, plans } from '../../../src/api/plan.ts';
+import { resourcePath } from '../../../src/api/resource.ts';
+import { asText, valueAt } from '../../../src/base/json-object.ts';
 import { isProblem, statusSummaryOf } from '../../../src/api/status-summary.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { readWaitStatus } from '../../support/apiserver/wait-status.ts';
+import { runPlanWorkflow } from '../../support/clients/plan-workflow.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
@@ -185,6 +190,95 @@ describe('daemon: a Git repository', function () {
     await eventually('the deletion', 10_000, async () =>
       assert.equal(await api.get(storageVolumes, at('data'), signal), undefined),
     );
+  });
+
+  it('plans a pull request with a role that can do nothing else, and learns no value of a Secret', async () => {
+    const secret = (password: string, more = {}) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'login' },
+      immutable: true,
+      stringData: { password },
+      ...more,
+    });
+    const volume = build('StorageVolume', 'data', { pool: 'local' });
+    await add(
+      { 'a.yaml': buildConfigMap('a'), 's.yaml': secret('right'), 'v.yaml': volume },
+      { prune: 'All' },
+    );
+    await api.create(
+      serviceAccounts,
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: at('ci') },
+      signal,
+    );
+    const binding = bind('RoleBinding', 'muster:git-planner', { kind: 'ServiceAccount', ...at('ci') });
+    await api.create(roleBindings, { ...binding, metadata: at('ci') } as RoleBinding, signal);
+    const { server: address, ...admin } = readAdmin();
+    const { caPem } = admin;
+    const [asAdmin, anonymous] = [createTestClient(address, admin), createTestClient(address, { caPem })];
+    await using _ = { [Symbol.asyncDispose]: () => asAdmin.close().then(() => anonymous.close()) };
+    const core = `/api/v1/namespaces/${namespace}`;
+    const tokenRequest = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
+    const issued = await asAdmin.send('POST', `${core}/serviceaccounts/ci/token`, tokenRequest);
+    const token = asText(valueAt(issued.body, ['status', 'token']));
+    const kubeconfig = {
+      'current-context': 'ci',
+      clusters: [{ name: 'ci', cluster: { server: address, 'certificate-authority-data': btoa(caPem) } }],
+      users: [{ name: 'ci', user: { token } }],
+      contexts: [{ name: 'ci', context: { cluster: 'ci', user: 'ci' } }],
+    };
+
+    await using forge = await WebhookServer.start();
+    const steps = await runPlanWorkflow(
+      { '@all.yaml': buildConfigMap('a', '2'), 's.yaml': secret('wrong') },
+      {
+        PLAN_KUBECONFIG: JSON.stringify(kubeconfig),
+        NAMESPACE: namespace,
+        REPOSITORY: 'main',
+        ALLOW: 'disruption',
+        GITHUB_API_URL: forge.url,
+      },
+    );
+    assert.deepEqual(
+      steps.map(({ code }) => code),
+      [5, 0],
+      JSON.stringify(steps),
+    );
+    assert.match(
+      asText(valueAt(JSON.parse(forge.received[0]?.body ?? ''), ['body'])),
+      /^### Plan: data loss\n[^]*erase\*\* `StorageVolume[^]*Secrets are not compared[^]*`ConfigMap t\d+\/a` in `\S+@all.yaml/,
+    );
+    assert.equal(await valueOf('a'), '1');
+
+    const send = (method: 'DELETE' | 'GET' | 'POST', path: string, body?: object) =>
+      anonymous.send(method, path, body, { authorization: `Bearer ${token}` });
+    const plan = (spec: object) =>
+      send('POST', planPath, {
+        apiVersion: plans.apiVersion,
+        kind: plans.kind,
+        spec: { namespace, ...spec },
+      });
+    const planFile = async (object: object, name = 'main') =>
+      (await plan({ repository: name, files: [{ file: 'f.yaml', text: JSON.stringify(object) }] })).body;
+    assert.deepEqual(await planFile(secret('right')), await planFile(secret('wrong')));
+    const asData = (guess: string) => secret('', { stringData: undefined, data: { password: btoa(guess) } });
+    assert.deepEqual(await planFile(asData('right')), await planFile(asData('wrong')));
+    assert.match(
+      JSON.stringify(await planFile(buildConfigMap('a', '1', 'default'))),
+      /"Refused".*:git\\" cannot/,
+    );
+    const changes = [{ action: 'Apply', object: buildConfigMap('a', '2') }];
+    assert.match(JSON.stringify((await plan({ changes })).body), /"Refused".*:ci\\" cannot/);
+    const refused = await Promise.all([
+      plan({ repository: 'main', changes }),
+      plan({ repository: 'main', namespace: 'default' }),
+      send('GET', `${core}/secrets/login`),
+      send('GET', `${core}/configmaps`),
+      send('DELETE', `${core}/configmaps/a`),
+      send('GET', resourcePath(gitRepositories, at('main'))),
+      send('POST', `${core}/serviceaccounts/git/token`, tokenRequest),
+    ]);
+    assert.deepEqual(new Set(refused.map(({ code }) => code)), new Set([403]));
   });
 
   it("holds a commit that would violate an instance's mustSurvive requirement", async () => {

@@ -14,7 +14,7 @@ interface Manifest {
 }
 
 describe('apiserver/authz/default-policy', () => {
-  for (const name of ['admin', 'edit', 'view']) {
+  for (const name of ['admin', 'edit', 'view', 'muster:git-planner']) {
     it(`gives ${name} the same rights before its manifest is applied as after`, async () => {
       const store = createInMemoryStore();
       const policies = createPolicyCache(store);
