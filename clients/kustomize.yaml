@@ -90,6 +90,10 @@ nameReference:
       - { group: muster.dev, kind: Profile, path: spec/env/valueFrom/configMapKeyRef/name }
       - { group: muster.dev, kind: Profile, path: spec/envFrom/configMapRef/name }
       - { group: muster.dev, kind: Profile, path: spec/files/configMapRef/name }
+  - kind: GitRepository
+    group: muster.dev
+    fieldSpecs:
+      - { group: muster.dev, kind: GitRepository, path: spec/dependsOn }
   - kind: Image
     group: muster.dev
     fieldSpecs:
@@ -223,6 +227,7 @@ nameReference:
       - { group: muster.dev, kind: FenceDevice, path: spec/secretName }
       - { group: muster.dev, kind: GitRepository, path: spec/secretName }
       - { group: muster.dev, kind: GitRepository, path: spec/webhookSecretName }
+      - { group: muster.dev, kind: GitRepository, path: spec/decryptionSecretName }
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/cloudInit/userDataFrom/secretKeyRef/name }
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/cloudInit/vendorDataFrom/secretKeyRef/name }
       - { group: muster.dev, kind: InstanceSet, path: spec/template/spec/cloudInit/networkConfigFrom/secretKeyRef/name }

@@ -36,10 +36,10 @@ export async function computePlanResult(deps: DispatchDeps, exchange: Exchange, 
   const { signal } = exchange;
   const spec = readPlanSpec((await readObject(exchange, 'Plan')).value);
   await deps.store.readBarrier(signal);
-  const { user, concealsSecrets } = choosePlanUser(deps, caller, spec);
+  const { user, concealsSecrets, lentKeys } = await choosePlanUser(deps, caller, spec);
   const store = concealsSecrets ? new ConcealingStore(deps.store) : deps.store;
   using sandbox = new Sandbox({ ...deps, store }, exchange);
-  const listed = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox });
+  const listed = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox, lentKeys });
   const list = concealsSecrets ? concealChanges(listed, sandbox.warnings) : listed;
   if (list.changes.some(({ object }) => object.kind === customResourceDefinitions.kind))
     sandbox.followDefinitions();

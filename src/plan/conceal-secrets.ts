@@ -55,14 +55,16 @@ function conceal(secret: Secret): Secret {
   return {
     ...secret,
     ...(record !== undefined && { metadata: { ...metadata, annotations } }),
-    ...(isJsonObject(data) && { data: replaceTexts(data, encodeSecretText(placeholder)) }),
-    ...(isJsonObject(stringData) && { stringData: replaceTexts(stringData, placeholder) }),
-  };
+    ...(data !== undefined && { data: replaceValues(data, encodeSecretText(placeholder)) }),
+    ...(stringData !== undefined && { stringData: replaceValues(stringData, placeholder) }),
+  } as Secret; // it is as valid as before
 }
 
-/** A value of another type stays, so that the plan refuses it as the sync would. */
-function replaceTexts(values: Readonly<Record<string, string>>, text: string): Record<string, string> {
+/** A value of the wrong type becomes 0, so that the plan refuses it as the sync would, and cannot quote it. */
+function replaceValues(values: unknown, text: string): unknown {
+  const asInvalid = (value: unknown): unknown => (value === null ? null : 0);
+  if (!isJsonObject(values)) return asInvalid(values);
   return Object.fromEntries(
-    Object.entries(values).map(([key, value]) => [key, typeof value === 'string' ? text : value]),
+    Object.entries(values).map(([key, value]) => [key, typeof value === 'string' ? text : asInvalid(value)]),
   );
 }

@@ -41,6 +41,7 @@ interface Caller {
   readonly user: User;
   readonly authorizer: Authorizer;
   readonly sandbox: Sandbox;
+  readonly lentKeys: DecryptionKeys | undefined;
 }
 
 const maxProblems = 20;
@@ -50,7 +51,7 @@ export async function listChanges(spec: PlanSpec, caller: Caller): Promise<Chang
   const { namespace = defaultNamespace, files = [], changes: given = [], serverSide, pruneSelector } = spec;
   const definitions = viewStore(caller.sandbox.store).list(customResourceDefinitions);
   const parsed = await parseCommit({ files, isBuilt: false }, definitions, {
-    keys: await readKeys(spec, namespace, caller),
+    keys: caller.lentKeys ?? (await readKeys(spec, namespace, caller)),
     isAsKubectl: spec.repository === undefined,
   });
   refuseProblems([...parsed.files.filter((one) => 'problem' in one), ...parsed.undecrypted]);
@@ -81,7 +82,6 @@ async function readKeys(
 ): Promise<DecryptionKeys> {
   let name = decryptionSecretName;
   if (repository !== undefined) {
-    sandbox.checkMayRead(user, gitRepositories, { namespace, name: repository });
     name = sandbox.peek(gitRepositories, { namespace, name: repository })?.spec.decryptionSecretName;
   } else if (name === undefined) {
     return { obstacle: 'the plan has no key; pass --repository or --decryption-secret' };

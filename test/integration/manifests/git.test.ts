@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect } from 'node:http2';
 
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+
 import {
   clusterRoleBindings,
   configMaps,
@@ -28,6 +30,7 @@ import { planPath, plans } from '../../../src/api/plan.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
 import { asText, valueAt } from '../../../src/base/json-object.ts';
 import { isProblem, statusSummaryOf } from '../../../src/api/status-summary.ts';
+import { encryptSecret } from '../../../src/documents/sops/encrypt-secret.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
@@ -202,9 +205,16 @@ describe('daemon: a Git repository', function () {
       ...more,
     });
     const volume = build('StorageVolume', 'data', { pool: 'local' });
+    const key = await generateX25519Identity();
+    await api.create(
+      secrets,
+      { apiVersion: 'v1', kind: 'Secret', metadata: at('age'), stringData: { 'a.agekey': key } },
+      signal,
+    );
+    const encrypted = await encryptSecret(secret('right'), [await identityToRecipient(key)], Date.now());
     await add(
-      { 'a.yaml': buildConfigMap('a'), 's.yaml': secret('right'), 'v.yaml': volume },
-      { prune: 'All' },
+      { 'a.yaml': buildConfigMap('a'), 's.yaml': encrypted, 'v.yaml': volume },
+      { prune: 'All', decryptionSecretName: 'age' },
     );
     await api.create(
       serviceAccounts,
@@ -230,7 +240,7 @@ describe('daemon: a Git repository', function () {
 
     await using forge = await WebhookServer.start();
     const steps = await runPlanWorkflow(
-      { '@all.yaml': buildConfigMap('a', '2'), 's.yaml': secret('wrong') },
+      { '@all.yaml': buildConfigMap('a', '2'), 's.yaml': encrypted },
       {
         PLAN_KUBECONFIG: JSON.stringify(kubeconfig),
         NAMESPACE: namespace,
@@ -261,6 +271,7 @@ describe('daemon: a Git repository', function () {
     const planFile = async (object: object, name = 'main') =>
       (await plan({ repository: name, files: [{ file: 'f.yaml', text: JSON.stringify(object) }] })).body;
     assert.deepEqual(await planFile(secret('right')), await planFile(secret('wrong')));
+    assert.deepEqual(await planFile(encrypted), await planFile(secret('wrong')));
     const asData = (guess: string) => secret('', { stringData: undefined, data: { password: btoa(guess) } });
     assert.deepEqual(await planFile(asData('right')), await planFile(asData('wrong')));
     assert.match(
