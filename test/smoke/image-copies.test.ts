@@ -48,7 +48,6 @@ describe('smoke: copies of an image', function () {
   });
 
   it('copies an existing image to a joining member when all members must have a copy', async () => {
-    const { lab } = cluster();
     await muster('cluster set cluster.images_minimal_replica=-1');
     await joinWithKey(cluster(), 4);
     await waitForCopies(4);

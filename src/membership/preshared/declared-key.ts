@@ -75,7 +75,8 @@ export function listKeyHolders(view: StoreView): readonly KeyHolder[] {
 export function findOwnershipProblem(view: StoreView, holder: KeyHolder, id: string): KeyProblem | undefined {
   const use = readKeyUse(view, id);
   if (use !== undefined) return isUseOf(holder, use) ? undefined : describeUsedKey(holder, use);
-  const other = listDeclaredKeys(view, listKeyHolders(view)).find(
+  const staying = listKeyHolders(view).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const other = listDeclaredKeys(view, staying).find(
     (one) => one.id === id && one.holder.metadata.uid !== holder.metadata.uid,
   );
   if (other === undefined) return undefined;

@@ -33,7 +33,8 @@ export async function fetchJoinTicket(
     const request = { address, key, purpose: 'join' as const, content: { name }, context };
     const reply = await requestWithKey(request, clock, signal);
     if (reply.kind === 'accepted') {
-      const [fingerprint, secret] = [String(reply.content['fingerprint']), String(reply.content['ticket'])];
+      const fingerprint = String(reply.content['fingerprint']);
+      const secret = String(reply.content['ticket']);
       return { serverName: name, fingerprint, addresses: [address], secret, expiresAt: '' };
     }
     if (reply.kind === 'refused') throw new OperatorError(`the cluster refused: ${reply.message}`);

@@ -63,7 +63,7 @@ function describeKeyWait(
     readKeyUse(view, found.id)?.peer === undefined
       ? `waiting for its host to run "muster join --key-file" with ${describeKey(member)}`
       : `a host has used ${describeKey(member)}, but is not a member; repeat its join, or commit a new key`;
-  return { reason: 'WaitingForHost', message };
+  return { reason: 'WaitingForJoin', message };
 }
 
 /**

@@ -30,12 +30,14 @@ import { eventually } from '../../support/eventually.ts';
 import { startHostileCluster, tamperWith } from '../../support/members/link-attacks.ts';
 import {
   createLink,
+  declareLink,
   issueLinkToken,
   linkClusters,
   takeLinkToken,
   waitForLink,
   type LinkEnd,
 } from '../../support/clusters/linked-clusters.ts';
+import { createKey, declareMember } from '../../support/clusters/pre-shared-keys.ts';
 
 const { signal } = new AbortController();
 const inDefault = { namespace: 'default' };
@@ -279,6 +281,32 @@ describe('daemon: links between two clusters of one member', function () {
       through.delete(configMaps, { name: 'x', ...inDefault }, {}, signal),
       /cannot delete resource "clusterlinks\/proxy"/,
     );
+  });
+
+  it('links with a pre-shared key, which does not bring the link back once it is deleted', async () => {
+    const key = createKey();
+    const keyed = end('b', 'keyed');
+    const addresses = [(await hosts.config('a')).address];
+    await declareLink(end('a', 'keyed'), key);
+    await waitForLink(end('a', 'keyed'), 'WaitingForPeer');
+    await declareLink(keyed, key, addresses);
+    await waitForLink(keyed, 'Active');
+    for (const side of ['a', 'b'] as const) await hosts.api(side).delete(clusterLinks, keyed, {}, signal);
+    await declareLink(keyed, key, addresses);
+    await waitForLink(keyed, 'KeyUsed');
+    await keyed.api.delete(clusterLinks, keyed, {}, signal);
+  });
+
+  it('lets only a user who may read a pre-shared key name it', async () => {
+    const edit = { apiGroups: ['muster.dev'], resources: ['clusterlinks', 'members'], verbs: ['*'] };
+    const read = { apiGroups: [''], resources: ['secrets'], resourceNames: ['known'], verbs: ['get'] };
+    await grant(hosts.api('a'), 'User', 'keeper', edit, read);
+    const api = open(as('a', 'keeper'));
+    const spec = { type: 'unidirectional' as const, addresses: ['127.0.0.1:1'], preSharedKeySecret: 'other' };
+    await assert.rejects(createLink({ api, name: 'mine', spec }), /secrets "other"/);
+    const member = { name: 'n9', address: '127.0.0.1:1' };
+    await assert.rejects(declareMember(api, member, 'other'), /secrets "other"/);
+    await assert.rejects(declareMember(api, member, 'known'), /secrets "join-token-n9"/);
   });
 
   it('lets a host agent use a link, but not read its key', async () => {

@@ -46,7 +46,10 @@ export function useLinkedClusters(options: LinkedClustersOptions): () => LinkedC
     await using apiOfB = b().openApi(1);
     const endOfA = { api: apiOfA, name: 'b', spec: { groups: [...(options.a.groups ?? [])] } };
     const endOfB = { api: apiOfB, name: 'a', spec: { groups: [...(options.b.groups ?? [])] } };
-    if (options.hasKey === undefined) return linkClusters(endOfA, endOfB);
+    if (options.hasKey === undefined) {
+      await linkClusters(endOfA, endOfB);
+      return;
+    }
     const key = createKey();
     await Promise.all([
       declareLink(endOfA, key, [b().lab.member(1).address]),

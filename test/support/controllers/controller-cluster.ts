@@ -160,7 +160,7 @@ export function buildSurroundings() {
     },
     revokeJoinTokens: () => Promise.resolve(),
     preSharedKeys: {
-      expectHost: () => Promise.resolve({ reason: 'WaitingForHost', message: 'waiting for its host' }),
+      expectHost: () => Promise.resolve({ reason: 'WaitingForJoin', message: 'waiting for its host' }),
       bind: () => Promise.resolve(),
     },
     offerJoinToken: (name: string) => Promise.resolve(`muster-system/join-token-${name}`),

@@ -1,22 +1,30 @@
 import assert from 'node:assert/strict';
-import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
-import { secrets } from '../../../src/api/builtin.ts';
-import { findCondition } from '../../../src/api/conditions.ts';
-import { clusterLinks, members } from '../../../src/api/generated/resources.ts';
-import { compromisedAnnotation, systemNamespace } from '../../../src/api/names.ts';
-import { systemClock } from '../../../src/base/clock.ts';
-import { issueJoinToken } from '../../../src/membership/client/issue-join-token.ts';
-import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
-import { fetchJoinTicket } from '../../../src/membership/preshared/fetch-join-ticket.ts';
-import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
-import { declareLink, waitForLink, type LinkEnd } from '../../support/clusters/linked-clusters.ts';
-import { createKey, declareMember, putKey } from '../../support/clusters/pre-shared-keys.ts';
-import { eventually } from '../../support/eventually.ts';
-import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
+import { findFreePort } from '../../scripts/lab/find-free-port.ts';
+import { secrets } from '../../src/api/builtin.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import { clusterLinks, members } from '../../src/api/generated/resources.ts';
+import { compromisedAnnotation, systemNamespace } from '../../src/api/names.ts';
+import { systemClock } from '../../src/base/clock.ts';
+import { takeBackup } from '../../src/cli/backup/store-backup.ts';
+import { issueJoinToken } from '../../src/membership/client/issue-join-token.ts';
+import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
+import { describeDataDir } from '../../src/membership/files/data-dir.ts';
+import { removeMemberFiles } from '../../src/membership/files/write-member.ts';
+import { createPrivateKeyPem } from '../../src/membership/pki/keys.ts';
+import { fetchJoinTicket } from '../../src/membership/preshared/fetch-join-ticket.ts';
+import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
+import { linkEndpoint } from '../../src/runtime/link-connection.ts';
+import { whoAmI } from '../support/apiserver/rights.ts';
+import { declareLink, waitForLink, type LinkEnd } from '../support/clusters/linked-clusters.ts';
+import { createKey, declareMember, putKey } from '../support/clusters/pre-shared-keys.ts';
+import { eventually } from '../support/eventually.ts';
+import { DaemonCluster, runMusterd } from '../support/members/daemon-cluster.ts';
 
 const { signal } = new AbortController();
 
-describe('daemon: pre-shared keys', function () {
+describe('slow: pre-shared keys', function () {
   this.timeout(90_000);
   this.bail(true); // each test continues from the previous one
   const keys = { n2: createKey(), n3: createKey(), link: createKey() };
@@ -141,6 +149,58 @@ describe('daemon: pre-shared keys', function () {
     assert(!stderr.includes(keys.n2));
     await waitForJoined('n2', 'Joined');
     assert.match(await askForTicket('n2', keys.n2), /already has a member named n2/);
+  });
+
+  it('lets the same host repeat a join whose result it has lost', async () => {
+    const { id } = await hosts.config('other-disk');
+    await removeMemberFiles(describeDataDir(hosts.dataDir('other-disk')));
+    const { code, stderr } = await join('other-disk', keys.n2);
+    assert.equal(code, 0, stderr);
+    assert.equal((await hosts.config('other-disk')).id, id);
+  });
+
+  it('admits one new host with the same key after a restore, and keeps the link', async () => {
+    const file = path.join(hosts.root, 'store.tar');
+    await takeBackup(file, { kubeconfig: describeDataDir(hosts.dataDir('a')).adminKubeconfig });
+    await hosts.stop('a');
+    await rm(hosts.dataDir('a'), { recursive: true });
+    const own = ['--data-dir', hosts.dataDir('a'), '--name', 'a', '--address', addresses.a];
+    const restored = await runMusterd(['cluster', 'restore', file, ...own]);
+    assert.equal(restored.code, 0, restored.stderr);
+    await hosts.start('a', [], 'sim');
+    a = hosts.api('a');
+    await waitForJoined('n2', 'WaitingForJoin');
+    const { code, stderr } = await join('new-host', keys.n2);
+    assert.equal(code, 0, stderr);
+    await waitForJoined('n2', 'Joined');
+    assert.match(await askForTicket('n2', keys.n2), /already has a member named n2/);
+    for (const [side, link] of [
+      ['a', 'rome'],
+      ['b', 'lutetia'],
+    ] as const) {
+      const admin = readKubeconfig(describeDataDir(hosts.dataDir(side)).adminKubeconfig);
+      await eventually(`a request over ${link}`, 30_000, () => whoAmI(linkEndpoint(admin, link)));
+    }
+  });
+
+  it('does not bring a removed member back under any name, even if its Secret was deleted too', async () => {
+    await a.delete(secrets, { namespace: systemNamespace, name: 'psk-n2' }, {}, signal);
+    await a.delete(members, { name: 'n2' }, {}, signal);
+    await eventually('the removal', 30_000, async () =>
+      assert.equal(await a.get(members, { name: 'n2' }, signal), undefined),
+    );
+    await putKey(a, 'psk-n2', keys.n2);
+    for (const name of ['n2', 'n5']) {
+      await declareMember(a, { name, address: addresses.n2 }, 'psk-n2');
+      assert.match(await waitForJoined(name, 'KeyUsed'), /Member n2; commit a new key$/);
+      assert.match(await askForTicket(name, keys.n2), /commit a new key$/);
+    }
+    await a.delete(members, { name: 'n5' }, {}, signal);
+    keys.n2 = createKey();
+    await putKey(a, 'psk-n2', keys.n2);
+    const { code, stderr } = await join('third-host', keys.n2);
+    assert.equal(code, 0, stderr);
+    await waitForJoined('n2', 'Joined');
   });
 
   it('does not bring a compromised member back, and revokes the keys that it could read', async () => {
