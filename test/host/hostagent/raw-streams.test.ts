@@ -50,7 +50,8 @@ describe('host: hostagent: a raw disk in a pool with native send streams', funct
 
     const kinds = new Set<string>();
     const source: VolumeSource = (call, ...rest) => {
-      kinds.add(call.kind);
+      // The size is asked for only if the transfer takes seconds.
+      if (call.kind !== 'size') kinds.add(call.kind);
       return sourceOf(end)(parseCall(JSON.stringify(call)), ...rest);
     };
     const offer = await readOffer(source, signal);
