@@ -61,10 +61,11 @@ function isObserved(object: KubernetesObject): boolean {
 
 function isAdvisory(kind: string, { type, reason, status }: Condition): boolean {
   if (kind !== '' && advisories.includes(type)) return true;
+  if (kind === 'Network' && reason === 'NoPeers') return true;
   if (type !== 'Reconciling' && (type !== 'Ready' || status !== 'False')) return false;
   // A volume is created for its first instance, which a dependent repository may bring. Regular runs are no change.
   if (kind === 'StorageVolume') return reason === 'Unused';
-  return (kind === 'Replicator' || kind === 'BackupSchedule') && reason === 'Running';
+  return kind === 'Replicator' && reason === 'Running';
 }
 
 function withConditions(object: ObjectWithConditions, conditions: Condition[]): ObjectWithConditions {

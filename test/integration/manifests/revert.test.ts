@@ -180,6 +180,24 @@ describe('manifests: a revert undoes a prune', function () {
   });
   after(() => opened.disposeAsync());
 
+  it('names as unhealthy, among objects of every kind, only those that this cluster cannot carry out', async () => {
+    const want = [
+      'BackupRestore again',
+      'CephCluster ceph',
+      'CephDisk n9-sdb',
+      'ClusterLink rome',
+      'FenceDevice n9',
+      'Member n9',
+      'NetworkZone example.org',
+      'Operation shop/restart',
+      'Transfer shop/copy',
+    ];
+    await eventually('the health', 30_000, async () => {
+      const { unhealthy = [] } = await repository.read();
+      assert.deepEqual(unhealthy.map(({ object }) => object).toSorted(), want);
+    });
+  });
+
   it('has a rule and a case for every kind', () => {
     for (const type of storedKinds) {
       const rule = findRemovalRule(type) ?? assert.fail(`${type.kind} does not declare what it holds`);
