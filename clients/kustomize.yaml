@@ -27,9 +27,11 @@
 #   BackupSchedule spec.credentialsSecretName
 #   BackupSchedule spec.keySecretName
 #   ClusterLink spec.tokenSecret
+#   ClusterLink spec.preSharedKeySecret
 #   Cluster spec.oidc.clientSecretName
 #   Cluster spec.proxy.credentialsSecretName
 #   FenceDevice spec.secretName
+#   Member spec.preSharedKeySecret
 #   Network spec.acls.*
 #   Notifier spec.secretName
 #
@@ -222,6 +224,7 @@ nameReference:
       - { group: muster.dev, kind: BackupSchedule, path: spec/credentialsSecretName }
       - { group: muster.dev, kind: BackupSchedule, path: spec/keySecretName }
       - { group: muster.dev, kind: ClusterLink, path: spec/tokenSecret }
+      - { group: muster.dev, kind: ClusterLink, path: spec/preSharedKeySecret }
       - { group: muster.dev, kind: Cluster, path: spec/oidc/clientSecretName }
       - { group: muster.dev, kind: Cluster, path: spec/proxy/credentialsSecretName }
       - { group: muster.dev, kind: FenceDevice, path: spec/secretName }
@@ -242,6 +245,7 @@ nameReference:
       - { group: muster.dev, kind: Instance, path: spec/env/valueFrom/secretKeyRef/name }
       - { group: muster.dev, kind: Instance, path: spec/envFrom/secretRef/name }
       - { group: muster.dev, kind: Instance, path: spec/files/secretRef/name }
+      - { group: muster.dev, kind: Member, path: spec/preSharedKeySecret }
       - { group: muster.dev, kind: Notifier, path: spec/secretName }
       - { group: muster.dev, kind: Profile, path: spec/cloudInit/userDataFrom/secretKeyRef/name }
       - { group: muster.dev, kind: Profile, path: spec/cloudInit/vendorDataFrom/secretKeyRef/name }

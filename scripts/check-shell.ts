@@ -33,7 +33,7 @@ function isShellFile(file: string): boolean {
 process.chdir(root);
 rmSync(extractedDirectory, { recursive: true, force: true });
 const files = [
-  ...globSync(['.ci/*', '{packaging,scripts}/**']).filter(isShellFile),
+  ...globSync(['.ci/*', '{examples,packaging,scripts}/**']).filter(isShellFile),
   ...globSync('src/**/*.ts').flatMap(saveEmbeddedScripts),
 ];
 const { code, stdout, stderr } = await tryCommand(

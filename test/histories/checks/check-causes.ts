@@ -6,6 +6,7 @@ import type { PoolEntry } from '../record/read-pools.ts';
 import type { Violation } from '../record/recording.ts';
 import type { Guest } from '../world.ts';
 import { causes } from './causes.ts';
+import { checkHealth } from './check-health.ts';
 
 export interface Facts {
   readonly guests: readonly Guest[];
@@ -71,6 +72,7 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
     }));
   return [
     ...unready,
+    ...checkHealth(observer),
     ...(facts.isRepaired ? unfinished : []),
     ...observer.list(kinds.instances).flatMap((instance) => compareWithHosts(instance, facts)),
   ];

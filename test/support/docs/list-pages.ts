@@ -12,6 +12,7 @@ export const runElsewhere: Readonly<Record<string, string>> = {
   'docs/how-to/install-npm.md': 'test/long/hosts/npm-install.test.ts',
   'docs/how-to/try-manifests.md': 'test/simulated/demo.test.ts',
   'docs/how-to/encrypt-hosts.md': 'test/long/hosts/encrypted-host.test.ts',
+  'docs/how-to/site.md': 'test/long/declared/site.test.ts',
   'docs/how-to/cloud.md': 'test/long/ceph/cloud.test.ts',
 };
 
