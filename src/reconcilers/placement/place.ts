@@ -241,7 +241,7 @@ function listCapacityFilters(
 
 function listRequestFilters({ status }: Instance, { reason, among }: PlacementRequest): readonly Filter[] {
   const allowed = new Set(among);
-  const elsewhere: Filter = ({ name }) => (name === status?.member ? 'is the source of the move' : undefined);
+  const elsewhere: Filter = ({ name }) => (name === status?.member ? 'already has the instance' : undefined);
   const asked: Filter = ({ name }) => (allowed.has(name) ? undefined : 'was not considered');
   return [...(reason === 'new' ? [] : [elsewhere]), ...(among === undefined ? [] : [asked])];
 }

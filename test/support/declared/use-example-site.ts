@@ -24,9 +24,10 @@ export function useExampleSite(page: string, options: Parameters<ExampleSite['pr
     .filter(({ place, command }) => place ?? command === 'destroy paris');
   const readPassword = () => readFile(path.join(site.keys, 'db-password'), 'utf8');
 
-  /** Logs in with the password from the key directory. */
+  /** Logs in with the password from the key directory. As an argument, it would be in the audit log. */
   async function query(sql: string): Promise<string> {
-    const psql = `env PGPASSWORD="$(cat db-password)" psql -h 127.0.0.1 -U postgres -Atc "${sql}"`;
+    const script = 'read -r word; PGPASSWORD=$word psql -h 127.0.0.1 -U postgres -Atc "$0"';
+    const psql = `sh -c '${script}' '${sql}' <db-password`;
     return (await site.run({ command: `muster exec db -n shop -- ${psql}`, place: 'paris1' })).trim();
   }
 

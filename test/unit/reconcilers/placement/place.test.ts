@@ -172,7 +172,7 @@ const cases: Record<string, readonly (readonly [name: string, given: Case, best:
     ['a score that fails', { on: 'cc', settings: { scores: rule('-9 / member.instanceCount') } }, 'c'],
   ],
   'somewhere else': [
-    ['than it is, or was sent', { to: { member: 'a' }, desired: evacuation }, 'bc', 'a is the source of the move'],
+    ['than it is, or was sent', { to: { member: 'a' }, desired: evacuation }, 'bc', 'a already has the instance'],
     ['for balance, not at the cost of a permissive spread', { group: { policy: 'spread', rigor: 'permissive' }, on: 'b', desired: { reason: 'rebalance', among: ['b'] } }, '', 'b has more instances of placement group'],
     ['nor of a permissive compact group', { group: { policy: 'compact', rigor: 'permissive' }, on: 'a', desired: { reason: 'rebalance' } }, ''],
     ['but where it is spread as well', { group: { policy: 'spread', rigor: 'permissive' }, on: 'ab', desired: { reason: 'rebalance', among: ['b'] } }, 'b'],
