@@ -379,6 +379,19 @@ spec:
                       description: The progress.
                       type: string
                       x-muster-ref: none
+                    items:
+                      description: The progress in disks and images, once they are listed.
+                      type: object
+                      required: [done, total]
+                      properties:
+                        done:
+                          description: How many are saved, or have failed.
+                          type: integer
+                          format: int32
+                        total:
+                          description: How many the backup covers.
+                          type: integer
+                          format: int32
                 lastRun:
                   description: The last finished run.
                   type: object

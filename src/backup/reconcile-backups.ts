@@ -128,11 +128,15 @@ async function run(
     isEncrypted: place.key !== undefined,
     isSelective: (spec.namespaces ?? spec.selector) === undefined ? undefined : true,
   };
-  const notify = (message: string): Promise<void> =>
+  // A report without numbers keeps the last ones.
+  const notify = (message: string, items?: Running['items']): Promise<void> =>
     report(
       deps,
       name,
-      (current) => ({ ...current.status, running: { ...running, message } }),
+      (current) => ({
+        ...current.status,
+        running: { ...running, message, items: items ?? current.status?.running?.items },
+      }),
       running,
       signal,
     );

@@ -104,7 +104,8 @@ export async function runBackup(
     );
     const imageSnapshots = repository && run.sharesImages === true ? listImageSnapshots(index) : undefined;
     const finished = finishLabel({ ...label, imageSnapshots }, index);
-    await report('finishing');
+    const total = index.items.length + index.missing.length;
+    await report('finishing', { done: total, total });
     await inTime(async (work) => {
       await repository?.requireSnapshots(listSnapshots(index), work);
       await directory.writeIndex(index, work.signal);

@@ -39,7 +39,10 @@ export interface BackupRequest {
   readonly schedule: string;
   readonly selection: Selection;
   /** Reports progress. Throws if the backup was cancelled. */
-  readonly report: (message: string) => Promise<void>;
+  readonly report: (
+    message: string,
+    items?: { readonly done: number; readonly total: number },
+  ) => Promise<void>;
 }
 
 export interface CompletedBackup {
@@ -94,7 +97,12 @@ export async function takeBackup(
   let report: BackupRequest['report'] = () => Promise.resolve();
   const disksDone = savingDisks.then(() => (report = order.report));
   const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>
-    saveGroups(deps, { ...order, report: (message) => report(message) }, { groups: images, progress }, until),
+    saveGroups(
+      deps,
+      { ...order, report: (message, items) => report(message, items) },
+      { groups: images, progress },
+      until,
+    ),
   );
   const parts = [savingStore, disksDone, savingImages];
   await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
@@ -126,8 +134,9 @@ async function saveGroups(
   for (const group of groups) {
     let captured: ReadonlyMap<string, Captured | Error> | undefined;
     for (const one of group) {
-      const doing = `${items.length + missing.length + 1} of ${total}: ${nameSubject(one)}`;
-      await order.report(doing);
+      const done = items.length + missing.length;
+      const doing = `${done + 1} of ${total}: ${nameSubject(one)}`;
+      await order.report(doing, { done, total });
       captured ??= await capture(deps, group, order.schedule, signal);
       try {
         items.push(await save(deps, order, { one, doing, captured: captured.get(one.uid) }, signal));
