@@ -352,6 +352,27 @@ spec:
                         description: An object, an effect on it, and the details.
                         type: string
                         x-muster-ref: none
+                    effects:
+                      description: The entries of plan, for programs.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One effect on one object.
+                        type: object
+                        required: [object, type, message]
+                        properties:
+                          object:
+                            description: Its kind, namespace and name.
+                            type: string
+                            x-muster-ref: none
+                          type:
+                            description: The effect as "muster plan -o json" names it, such as Erase.
+                            type: string
+                            x-muster-ref: none
+                          message:
+                            description: The details.
+                            type: string
+                            x-muster-ref: none
                 overruled:
                   description: >-
                     What the commit declares but does not get, because Muster has decided otherwise: a field that keeps Muster's

@@ -255,6 +255,20 @@ export interface BackupScheduleStatusRunning {
    * The progress.
    */
   message?: string | undefined;
+  items?: BackupScheduleStatusRunningItems | undefined;
+}
+/**
+ * The progress in disks and images, once they are listed.
+ */
+export interface BackupScheduleStatusRunningItems {
+  /**
+   * How many are saved, or have failed.
+   */
+  done: number;
+  /**
+   * How many the backup covers.
+   */
+  total: number;
 }
 /**
  * The last finished run.

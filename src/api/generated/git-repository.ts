@@ -227,6 +227,27 @@ export interface GitRepositoryStatusHeld {
    * The effects of the commit, the most severe first. The first 50.
    */
   plan?: string[] | undefined;
+  /**
+   * The entries of plan, for programs.
+   */
+  effects?: GitRepositoryStatusHeldEffect[] | undefined;
+}
+/**
+ * One effect on one object.
+ */
+export interface GitRepositoryStatusHeldEffect {
+  /**
+   * Its kind, namespace and name.
+   */
+  object: string;
+  /**
+   * The effect as "muster plan -o json" names it, such as Erase.
+   */
+  type: string;
+  /**
+   * The details.
+   */
+  message: string;
 }
 /**
  * One field or object.

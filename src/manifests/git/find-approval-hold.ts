@@ -11,7 +11,7 @@ import {
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { findCachedApplyResult } from './apply-objects.ts';
-import { listLines, longestLine } from './plan-changes.ts';
+import { listEffects, listLines, longestLine } from './plan-changes.ts';
 import { planWithPruning, type PlanPruningDeps } from './plan-pruning.ts';
 import type { ApprovalHold, EnforcedCommit } from './repository-state.ts';
 
@@ -38,7 +38,12 @@ export async function findApprovalHold(
       return type === 'AtRisk' || (level !== 'failure' && exceedsSeverity(level, allowed));
     };
     if (!effectTypes.some((type) => plan.counts[type] !== undefined && isHarmful(type))) return undefined;
-    return { commit, summary: describeCounts(plan.counts), plan: listLines(plan) };
+    return {
+      commit,
+      summary: describeCounts(plan.counts),
+      plan: listLines(plan),
+      effects: listEffects(plan),
+    };
   } catch (error) {
     signal.throwIfAborted();
     return {

@@ -1,7 +1,7 @@
 import {
   describeEffect,
   effectLabels,
-  effectTypes,
+  listEffectsBySeverity,
   plans,
   type EffectType,
   type Plan,
@@ -32,19 +32,24 @@ export async function planChanges(
   return (await accountApi.create(plans, request, signal)) as unknown as Plan; // the response is a Plan
 }
 
-export function listLines({ objects }: Plan): string[] {
-  return objects
-    .flatMap((object) => object.effects.map((effect) => ({ object, effect })))
-    .toSorted((a, b) => rankOf(b.effect.type) - rankOf(a.effect.type))
-    .slice(0, maxLines)
-    .map(
-      ({ object, effect }) =>
-        `${describeRef(object)}: ${effectLabels[effect.type]}: ${describeEffect(effect)}`,
-    )
-    .map((line) => sanitizeAndTruncateLine(line.replace(undoDeadline, ''), longestLine));
+export interface ListedEffect {
+  readonly object: string;
+  readonly type: EffectType;
+  readonly message: string;
 }
 
-/** Ranks erasures first, so that blocked or unplaceable objects cannot push them out of the truncated list. */
-function rankOf(type: EffectType): number {
-  return type === 'Erase' ? effectTypes.length : effectTypes.indexOf(type);
+export function listEffects(plan: Plan): ListedEffect[] {
+  return listEffectsBySeverity(plan)
+    .slice(0, maxLines)
+    .map(({ object, effect }) => ({
+      object: sanitizeAndTruncateLine(describeRef(object), longestLine),
+      type: effect.type,
+      message: sanitizeAndTruncateLine(describeEffect(effect).replace(undoDeadline, ''), longestLine),
+    }));
+}
+
+export function listLines(plan: Plan): string[] {
+  return listEffects(plan).map(({ object, type, message }) =>
+    sanitizeAndTruncateLine(`${object}: ${effectLabels[type]}: ${message}`, longestLine),
+  );
 }

@@ -21,6 +21,8 @@ const harmless: Readonly<Record<string, string>> = {
   'Instance.status.standby.copy.seenAt': 'only a report, which counts from level 7 on',
   'BackupSchedule.status.destination': 'only a report; without it, a directory counts as local',
   'MaintenanceReview.status.instances.*.backup': 'only a report, which nothing acts on',
+  'GitRepository.status.held.effects': 'it only repeats status.held.plan',
+  'BackupSchedule.status.running.items': 'only a report, which nothing acts on',
   'GitRepository.status.contested': 'only a report, which nothing acts on',
   'GitRepository.status.unhealthy': 'only a report, which nothing acts on',
   'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
