@@ -54,7 +54,7 @@ const settlingMs = 30_000;
 
 export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary => {
   // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
-  const standing = summarizeStatus(object, Date.now());
+  const standing = withRepositoryState(object, summarizeStatus(object, Date.now()));
   if (object.metadata.deletionTimestamp === undefined) return standing;
   const conditions = listConditions(object);
   const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');
@@ -64,6 +64,14 @@ export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary
     reason: held?.message ?? standing.reason,
   };
 });
+
+/** A suspended repository is `Ready`, and a held one `Stalled`, but neither word tells a user what to do. */
+function withRepositoryState(object: KubernetesObject, summary: StatusSummary): StatusSummary {
+  if (object.apiVersion !== musterApiVersion || object.kind !== 'GitRepository') return summary;
+  if (valueAt(object, ['spec', 'suspend']) === true)
+    return { ...summary, word: 'Suspended', tone: summary.tone === 'good' ? 'idle' : summary.tone };
+  return valueAt(object, ['status', 'held']) === undefined ? summary : { ...summary, word: 'Held' };
+}
 
 /** The one definition of a problem, for `muster doctor` and the page: an object that needs attention, or stays not ready. */
 export function isProblem(object: KubernetesObject, nowMs: number): boolean {

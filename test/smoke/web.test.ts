@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 
-import { instances, instanceSets } from '../../src/api/generated/resources.ts';
+import { describeNetwork } from '../../scripts/lab/spec.ts';
+import { configMaps, secrets } from '../../src/api/builtin.ts';
+import { clusters, gitRepositories, instances, instanceSets } from '../../src/api/generated/resources.ts';
+import { parseKey } from '../../src/backup/encryption.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { startGitServer } from '../support/servers/git-server.ts';
+import { buildConfigMap, buildRepository, makeTenant, syncNow } from '../support/workloads/git-objects.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 
 describe('smoke: a rollout on the web page', function () {
@@ -67,6 +72,16 @@ describe('smoke: a rollout on the web page', function () {
       await visit.see(visit.find('main'), 'This schedule never runs by itself');
       await visit.fill('Lock for (days)', '30');
       await visit.see(visit.find('main'), 'for 30 to 38 days; a lock cannot be shortened');
+      await visit.see(visit.find('main'), /not encrypted.*While they are locked/);
+      await visit.press('Generate an encryption key');
+      const key = await visit
+        .find('dialog')
+        .getByText(/^AGE-SECRET-KEY-/)
+        .innerText();
+      await visit.press('I have a copy; use this key');
+      await visit.page.getByText('not encrypted').waitFor({ state: 'detached' });
+      const { data } = await cluster().get(secrets, 'offsite-key', { namespace: 'muster-system' });
+      assert.equal((await parseKey(atob(data?.['key'] ?? ''), 'the Secret')).identity, key);
       await visit.fill('Lock for (days)', '');
       await visit.fill('Directory or bucket', '/mnt/backups');
       await visit.fill('Member', 'n1');
@@ -75,4 +90,77 @@ describe('smoke: a rollout on the web page', function () {
       await visit.see(visit.find('main'), 'Unscheduled');
     },
   );
+
+  flow('approves only the held commit whose plan it shows', 'gitrepositories', async (visit, begin) => {
+    const { signal } = new AbortController();
+    await using server = await startGitServer({ host: `${describeNetwork(cluster().lab.spec)}.1` });
+    await using api = cluster().openApi(1);
+    const git = await server.create('site');
+    const place = { name: 'site', namespace: 'default' };
+    const volume = {
+      apiVersion: instances.apiVersion,
+      kind: 'StorageVolume',
+      metadata: { name: 'data' },
+      spec: { pool: 'local' },
+    };
+    await git.commit({ 'a.yaml': buildConfigMap('a'), 'v.yaml': volume }, 'Begin');
+    await makeTenant(api, 'default');
+    await api.mergePatch(clusters, { name: 'cluster' }, { spec: { gitServers: [server.url] } }, {}, signal);
+    await api.create(
+      gitRepositories,
+      buildRepository(place, { url: git.url, hold: 'DataLoss', prune: 'All' }),
+      signal,
+    );
+    await visit.click(visit.find('link', 'site'));
+    await visit.see(visit.find('region', 'Applied commit'), /Begin.*Ann/);
+
+    const first = await git.commit({ 'v.yaml': undefined });
+    await visit.press('Sync');
+    await visit.see(
+      visit.find('region', `Commit ${first.slice(0, 10)} waits for approval`),
+      /StorageVolume default\/data\s*Erase/,
+    );
+    await cluster().kubectl(['create', 'serviceaccount', 'operator']);
+    await cluster().kubectl([
+      'create',
+      'rolebinding',
+      'operator',
+      '--clusterrole=edit',
+      '--serviceaccount=default:operator',
+    ]);
+    const operator = await begin('gitrepositories/default/site', { way: 'stranger' });
+    await operator.fill('Or paste a token', await cluster().kubectl(['create', 'token', 'operator']));
+    await operator.press('Sign in');
+    await operator
+      .find('button', 'Approve')
+      .and(operator.page.getByTitle(/permission to create serviceaccounts\/token/))
+      .waitFor();
+    await visit.press('Approve');
+    await visit.fill(/^Type/, 'site');
+    const second = await git.commit({ 'a.yaml': buildConfigMap('a', '2') }, 'Second');
+    await syncNow(api, place);
+    await visit.press('Approve');
+    await visit.see(visit.find('alert'), 'Not approved');
+    assert.equal((await cluster().get(gitRepositories, 'site')).spec.approvedCommit, undefined);
+    await visit.press('Cancel');
+    await visit.find('region', `Commit ${second.slice(0, 10)} waits for approval`).waitFor();
+    await visit.press('Approve');
+    await visit.fill(/^Type/, 'site');
+    await visit.press('Approve');
+    await visit.see(visit.find('region', 'Applied commit'), 'Second');
+    assert.deepEqual((await cluster().get(configMaps, 'a')).data, { value: '2' });
+
+    // The dry run that finds the conflict is refused.
+    visit.expect(/status of 403/);
+    await visit.open('configmaps/default/a/yaml');
+    await visit.see(visit.find('note', 'From Git'), /a.yaml in repository site.*refused/);
+    await visit.choose('a', 'Delete');
+    await visit.see(visit.find('dialog'), /From Git: a.yaml.*would undo it/);
+    await visit.click(visit.find('link', 'site', visit.find('dialog')));
+    await visit.press('Suspend');
+    await visit.see(visit.find('main'), /site\s*Suspended.*Resume/);
+    await visit.open('configmaps/default/a');
+    await visit.choose('a', 'Delete');
+    await visit.see(visit.find('dialog'), /From Git: a.yaml.*undoes this when it is resumed/);
+  });
 });

@@ -14,6 +14,7 @@ export interface RequestOptions {
   readonly accept?: string;
   /** Replaces the deadline, for a long-running response. */
   readonly signal?: AbortSignal;
+  readonly onWarning?: ((warning: string) => void) | undefined;
 }
 
 const deadlineMs = 30_000;
@@ -54,9 +55,11 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
     throw new Error(`The member is not responding.${doubt}`, { cause });
   });
   if (!response.ok) throw readRefusal(response.status, await response.text());
+  const all = parseWarnings(response.headers.get('warning') ?? '');
+  for (const warning of all) options.onWarning?.(warning);
   // The editor sends dry runs while the user types, and shows their effects itself.
   if (method !== 'GET' && query?.['dryRun'] === undefined) {
-    const warnings = parseWarnings(response.headers.get('warning') ?? '').filter(
+    const warnings = all.filter(
       (text) =>
         !isRedundantWarning(text, { method, path }) &&
         !confirmedEffects.peek().some((one) => text.includes(one)),

@@ -15,8 +15,11 @@ export function nameFieldManager(): string {
 }
 
 /** Sends the write as a dry run. */
-export function tryWrite<T extends KubernetesObject>(write: Write<T>): Promise<T> {
-  return submit(write, 'All');
+export function tryWrite<T extends KubernetesObject>(
+  write: Write<T>,
+  onWarning?: (warning: string) => void,
+): Promise<T> {
+  return submit(write, 'All', onWarning);
 }
 
 /** Only for `objects/commit.tsx`, which shows the plan first. Changes to other fields than the write's own do not conflict. */
@@ -47,6 +50,7 @@ export async function sendWrite<T extends KubernetesObject>(write: Write<T>): Pr
 function submit<T extends KubernetesObject>(
   { action, resource, object, patch }: Write<T>,
   dryRun?: 'All',
+  onWarning?: (warning: string) => void,
 ): Promise<T> {
   const { namespace, uid } = object.metadata;
   const query = { fieldManager: nameFieldManager(), fieldValidation: 'Strict', dryRun };
@@ -57,10 +61,17 @@ function submit<T extends KubernetesObject>(
         method: 'POST',
         query,
         body: object,
+        onWarning,
       });
     case 'Patch': {
       const body = withValue(patch, ['metadata', 'uid'], uid);
-      return request(path, { method: 'PATCH', query, contentType: 'application/merge-patch+json', body });
+      return request(path, {
+        method: 'PATCH',
+        query,
+        contentType: 'application/merge-patch+json',
+        body,
+        onWarning,
+      });
     }
     case 'Apply':
       // Forced, because the page shows which managers' fields it takes over.
@@ -69,10 +80,11 @@ function submit<T extends KubernetesObject>(
         query: { ...query, force: 'true' },
         contentType: 'application/apply-patch+yaml',
         body: object,
+        onWarning,
       });
     case 'Delete': {
       const body = { preconditions: { uid }, dryRun: dryRun && [dryRun] };
-      return request(path, { method: 'DELETE', query: { dryRun }, body });
+      return request(path, { method: 'DELETE', query: { dryRun }, body, onWarning });
     }
   }
 }

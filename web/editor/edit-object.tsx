@@ -3,7 +3,6 @@ import { Eye } from 'lucide';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { secrets } from '../../src/api/builtin.ts';
-import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import { clusters, instances, instanceSets, backupSchedules } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
@@ -25,6 +24,7 @@ import { listOwners } from '../model/owners.ts';
 import type { Schema } from '../model/schema.ts';
 import { formatValue } from '../model/words.ts';
 import { rememberUndo } from '../objects/change.ts';
+import { GitNotice } from '../objects/git-notice.tsx';
 import { withOwners } from '../objects/history.tsx';
 import { Button } from '../widgets/button.tsx';
 import { Loading } from '../widgets/lazy.tsx';
@@ -54,7 +54,12 @@ export function EditObject({ resource, object }: EditProps) {
   if (schema === undefined)
     return error === undefined ? <Loading /> : <Notice tone="bad">{describeError(error)}</Notice>;
   const Editing = isSameResource(resource, secrets) ? SecretEditor : Editor;
-  return <Editing resource={resource} object={object} schema={schema} />;
+  return (
+    <>
+      <GitNotice object={object} />
+      <Editing resource={resource} object={object} schema={schema} />
+    </>
+  );
 }
 
 /** Lists omit a Secret's values. They are fetched when the user asks, and discarded with this view. */
@@ -187,16 +192,9 @@ function Clash({
 
 function Changes({ resource, object, changes }: EditProps & { readonly changes: readonly Change[] }) {
   const reference = referTo(resource, object);
-  const repository = object.metadata.labels?.[gitRepositoryLabel];
   return (
     <Card title="Changes">
       <ChangeTable changes={changes} owners={listOwners(withOwners(reference))} />
-      {repository !== undefined && (
-        <Notice tone="warn">
-          This object is managed by Git repository {repository}. A change to a field that it declares is
-          refused, unless the repository is suspended or only reports drift.
-        </Notice>
-      )}
     </Card>
   );
 }

@@ -1,3 +1,5 @@
+import type { ComponentChildren } from 'preact';
+
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { withValue, type Path } from '../model/changes.ts';
@@ -86,10 +88,18 @@ interface SectionsProps extends FormProps {
   readonly layout: Layout;
   readonly openCount?: number;
   readonly isOffered?: (setting: Setting) => boolean;
+  /** By the title of a section, what follows its settings. */
+  readonly footers?: Readonly<Record<string, ComponentChildren>>;
 }
 
 /** A collapsed section lists the settings in it that have a value. */
-export function Sections({ layout, openCount = 0, isOffered = () => true, ...form }: SectionsProps) {
+export function Sections({
+  layout,
+  openCount = 0,
+  isOffered = () => true,
+  footers = {},
+  ...form
+}: SectionsProps) {
   const { edited, help } = form;
   const pathOf = ({ path }: Setting): Path => path.split('.');
   const isSet = (setting: Setting): boolean => summarize(valueAt(edited, pathOf(setting))) !== '';
@@ -116,6 +126,7 @@ export function Sections({ layout, openCount = 0, isOffered = () => true, ...for
                 <SettingField key={setting.path} {...form} setting={setting} />
               ))}
           </div>
+          {footers[title]}
         </Fold>
       ))}
     </>

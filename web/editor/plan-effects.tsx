@@ -1,4 +1,10 @@
-import { describeEffect, effectLabels, severityOfEffects, type PlanSeverity } from '../../src/api/plan.ts';
+import {
+  describeEffect,
+  effectLabels,
+  severityOfEffects,
+  type EffectType,
+  type PlanSeverity,
+} from '../../src/api/plan.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { listConsequences, type Effects } from '../model/effects.ts';
 import type { StatusTone } from '../../src/api/status-summary.ts';
@@ -13,17 +19,25 @@ const tones: Readonly<Record<PlanSeverity, StatusTone>> = {
   failure: 'bad',
 };
 
+export function EffectBadge({ type }: { readonly type: EffectType }) {
+  return (
+    <Badge standing={{ tone: tones[severityOfEffects([type])], word: capitalize(effectLabels[type]) }} />
+  );
+}
+
+export function rewordForPage(message: string): string {
+  return message.replace('"muster trash restore"', 'the Trash tab under Backups');
+}
+
 /** One row for each affected object, under its most severe effect. */
 export function PlanEffects({ plan }: { readonly plan: Effects }) {
   const rows = listConsequences(plan).map((object) => {
     const { type = 'Change' } = object.effects[0] ?? {};
     return [
       `${object.kind} ${formatKey(object)}`,
-      <Badge standing={{ tone: tones[severityOfEffects([type])], word: capitalize(effectLabels[type]) }} />,
+      <EffectBadge type={type} />,
       object.effects.map((effect, index) => (
-        <p class={index === 0 ? '' : 'muted'}>
-          {describeEffect(effect).replace('"muster trash restore"', 'the Trash tab under Backups')}
-        </p>
+        <p class={index === 0 ? '' : 'muted'}>{rewordForPage(describeEffect(effect))}</p>
       )),
     ];
   });

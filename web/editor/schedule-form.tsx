@@ -4,6 +4,7 @@ import { spec, type Layout, type Setting } from '../model/form-layouts.ts';
 import { capitalize } from '../model/words.ts';
 import { Notice } from '../widgets/parts.tsx';
 import { Sections, type FormProps } from './object-form.tsx';
+import { NewSecretButton } from './schedule-secrets.tsx';
 
 const cronHint = 'In UTC: @hourly, @daily, @weekly, or five cron fields such as 0 3 * * *.';
 
@@ -64,12 +65,25 @@ const bucketSettings = new Set(['spec.credentialsSecretName', 'spec.lockDays', '
 
 export function ScheduleForm(form: FormProps) {
   const read = (field: string): unknown => valueAt(form.edited, ['spec', field]);
-  const isOffered = ({ path }: Setting): boolean =>
-    !asText(read('to')).startsWith('/') || !bucketSettings.has(path);
+  const isDirectory = asText(read('to')).startsWith('/');
+  const isOffered = ({ path }: Setting): boolean => !isDirectory || !bucketSettings.has(path);
   const lockDays = read('lockDays');
+  const footers = {
+    Destination: !isDirectory && <NewSecretButton {...form} field="credentialsSecretName" />,
+    Protection: asText(read('keySecretName')) === '' && (
+      <>
+        <Notice tone="warn">
+          These backups are not encrypted, and contain every Secret and the CA key.
+          {typeof lockDays === 'number' &&
+            ' While they are locked, they cannot be deleted, even if the bucket is exposed.'}
+        </Notice>
+        <NewSecretButton {...form} field="keySecretName" />
+      </>
+    ),
+  };
   return (
     <>
-      <Sections {...form} layout={layout} openCount={3} isOffered={isOffered} />
+      <Sections {...form} layout={layout} openCount={3} isOffered={isOffered} footers={footers} />
       {(asText(read('schedule')) === '' || read('suspend') === true) && (
         <Notice tone="warn">This schedule never runs by itself. It makes a backup only on request.</Notice>
       )}

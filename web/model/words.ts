@@ -38,9 +38,9 @@ export function formatTime(atMs: number): string {
   return new Date(atMs).toLocaleTimeString('en-GB');
 }
 
-/** Leaves a first word alone that looks like a name, such as `nightly-2026` or `instances.muster.dev`. */
+/** Leaves a first word alone that looks like a name, such as `n2`, `instances.muster.dev` or the ID of a commit. */
 export function capitalize(text: string): string {
-  if (/^[\w-]*(-\d|[./]\w)/.test(text)) return text;
+  if (/^([\w-]*(\d|[./]\w)|[a-f]{10})/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -87,7 +87,7 @@ export function labelField(path: readonly string[]): string {
 
 /** Like `spellOut`, for the middle of a sentence. */
 export function spellWithin(name: string): string {
-  return spellOut(name).replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
+  return spellOut(name).replace(/^(?!Git )[A-Z](?![A-Z])/, (first) => first.toLowerCase());
 }
 
 /** Formats a field's value as one string. */

@@ -1,6 +1,5 @@
 import { Ellipsis, Pencil, Trash2 } from 'lucide';
 
-import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { manifestAnnotation, seedManifestDigestAnnotation } from '../../src/api/names.ts';
 import { formatKey } from '../../src/api/resource.ts';
@@ -8,6 +7,7 @@ import { navigate, pathname, openObject } from '../api/address.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { listUsers } from '../api/relations.ts';
 import { findObstacle } from '../api/rights.ts';
+import { readGitSource } from '../model/git.ts';
 import { toDelete } from '../model/writes.ts';
 import { askToWrite, commitAll } from './commit.tsx';
 import { referTo, type AnyResource, nameForKubectl } from '../model/kinds.ts';
@@ -165,9 +165,9 @@ const maxNames = 8;
 function Consequences({ resource, objects, loses }: ConsequencesProps) {
   const users =
     objects.length > maxNames ? [] : objects.flatMap((object) => listUsers(referTo(resource, object)));
-  const repository = objects.map(({ metadata }) => metadata.labels?.[gitRepositoryLabel]).find(Boolean);
   // An initial object stays deleted.
   const manifest = objects
+    .filter((object) => readGitSource(object) === undefined)
     .map(({ metadata: { annotations = {} } }) =>
       annotations[seedManifestDigestAnnotation] === undefined ? annotations[manifestAnnotation] : undefined,
     )
@@ -187,13 +187,7 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
           .
         </Notice>
       ))}
-      {repository !== undefined && (
-        <Notice tone="warn">
-          Remove it from Git repository {repository} first. Otherwise the deletion is refused, or a later sync
-          recreates it.
-        </Notice>
-      )}
-      {repository === undefined && manifest !== undefined && (
+      {manifest !== undefined && (
         <Notice tone="warn">The deletion is refused as long as it is in the manifest {manifest}.</Notice>
       )}
     </>

@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks';
 
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { listGitConflicts, type GitConflict } from '../api/git.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { requestPlan } from '../api/plan.ts';
 import { describeError, confirmedEffects } from '../api/request.ts';
@@ -15,6 +16,7 @@ import { ask, typeToGoOn, type Question } from '../widgets/ask.tsx';
 import { Loading } from '../widgets/lazy.tsx';
 import { Notice } from '../widgets/parts.tsx';
 import { Declined } from '../widgets/toasts.tsx';
+import { GitConflicts } from './git-notice.tsx';
 
 export interface Intent {
   /** The action, as on its button, such as "Save". */
@@ -23,6 +25,13 @@ export interface Intent {
   readonly subject?: string | undefined;
   /** The harm that the user has confirmed already. */
   readonly accepted?: Severity;
+  /** The user has seen which of the writes a Git repository would undo. */
+  readonly knowsConflicts?: boolean;
+}
+
+interface Forecast {
+  readonly plan: Effects;
+  readonly conflicts: readonly GitConflict[];
 }
 
 const atOnce = 4;
@@ -30,10 +39,14 @@ const maxShownFailures = 5;
 
 /** Resolves once the user has confirmed the plan, if it needs that, with a function that sends one of the writes. */
 export async function approve(writes: readonly Write[], intent: Intent) {
-  const plan = await requestPlan(writes);
+  const forecast = await requestForecast(writes);
+  const { plan, conflicts } = forecast;
+  const refused = conflicts.filter(({ refusal }) => refusal !== undefined);
+  if (refused.length > 0 && refused.length === writes.length) throw refused[0]?.refusal;
   const harm = findSeverity(plan);
-  if (harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
-    await confirm(writes, plan, harm, intent);
+  const hasNewConflicts = conflicts.length > 0 && intent.knowsConflicts !== true;
+  if (hasNewConflicts || harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
+    await confirm(writes, forecast, harm, intent);
   const shown = harm === 'none' ? [] : plan.objects.flatMap(({ effects }) => effects);
   // What follows a semicolon may have a time, which changes.
   confirmedEffects.value = shown
@@ -48,9 +61,23 @@ export async function approve(writes: readonly Write[], intent: Intent) {
   };
 }
 
+async function requestForecast(writes: readonly Write[]): Promise<Forecast> {
+  const [plan, conflicts] = await Promise.all([requestPlan(writes), listGitConflicts(writes)]);
+  return { plan, conflicts };
+}
+
+function drawForecast({ plan, conflicts }: Forecast) {
+  return (
+    <>
+      <GitConflicts conflicts={conflicts} />
+      <PlanEffects plan={plan} />
+    </>
+  );
+}
+
 function confirm(
   writes: readonly Write[],
-  plan: Effects,
+  forecast: Forecast,
   harm: Severity,
   { verb, subject }: Intent,
 ): Promise<void> {
@@ -64,7 +91,7 @@ function confirm(
   return new Promise((resolve, reject) => {
     ask({
       title: `${verb} ${name}${isErasure ? ' and erase data' : ''}?`,
-      text: <PlanEffects plan={plan} />,
+      text: drawForecast(forecast),
       prompts: isErasure ? [typeToGoOn(name)] : [],
       confirm: isErasure ? `Erase and ${verb.toLowerCase()}` : verb,
       isDanger: isErasure,
@@ -131,19 +158,24 @@ export function askToWrite({ writes, mustBe, run, text, ...question }: WriteQues
       </>
     ),
     prompts: mustBe === undefined ? [] : [typeToGoOn(mustBe)],
-    run: () => run({ verb: question.confirm, accepted: mustBe === undefined ? 'disruption' : 'erasure' }),
+    run: () =>
+      run({
+        verb: question.confirm,
+        accepted: mustBe === undefined ? 'disruption' : 'erasure',
+        knowsConflicts: true,
+      }),
   });
 }
 
 function PlanPreview({ writes }: { readonly writes: readonly Write[] }) {
-  const answer = useSignal<{ readonly plan?: Effects; readonly error?: unknown }>({});
+  const answer = useSignal<{ readonly forecast?: Forecast; readonly error?: unknown }>({});
   useEffect(() => {
-    requestPlan(writes).then(
-      (plan) => (answer.value = { plan }),
+    requestForecast(writes).then(
+      (forecast) => (answer.value = { forecast }),
       (error: unknown) => (answer.value = { error }),
     );
   }, [writes]);
-  const { plan, error } = answer.value;
-  if (plan !== undefined) return <PlanEffects plan={plan} />;
+  const { forecast, error } = answer.value;
+  if (forecast !== undefined) return drawForecast(forecast);
   return error === undefined ? <Loading /> : <Notice tone="bad">{describeError(error)}</Notice>;
 }

@@ -150,7 +150,10 @@ function Filter({
 }) {
   const input = useRef<HTMLInputElement>(null);
   useKeys((key) => (key === '/' ? () => input.current?.focus() : undefined));
-  const [, column] = columns;
+  // A time makes a poor example.
+  const column = columns
+    .slice(1)
+    .find((one) => sample === undefined || !/^\d{4}-\d\d-/.test(one.text(sample) ?? ''));
   const value = sample && column?.text(sample)?.toLowerCase().replaceAll(' ', '-').slice(0, 20);
   return (
     <label class="filter">
@@ -278,7 +281,7 @@ function Empty({
   const none =
     items.length > 0
       ? 'No results match the filter.'
-      : `No ${title.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase())}${where}.`;
+      : `No ${title.replace(/^(?!Git )[A-Z](?![A-Z])/, (first) => first.toLowerCase())}${where}.`;
   return <p class="empty">{refusal ?? (isLoaded ? none : capitalize(describeError(error)))}</p>;
 }
 

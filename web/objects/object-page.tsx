@@ -12,12 +12,12 @@ import { lazy, Loading } from '../widgets/lazy.tsx';
 import { Badge, PageHead, Tabs } from '../widgets/parts.tsx';
 import { Actions, findKeyAction } from './actions.tsx';
 import { findUndo } from './change.ts';
-import { History } from './history.tsx';
 import { titleOf } from './object-list.tsx';
 import { Overview } from './overview.tsx';
 import type { ObjectTab, View } from './view.ts';
 
-export const EditObject = lazy(async () => (await import('../editor/edit-object.tsx')).EditObject);
+const History = lazy(async () => (await import('./lazy-tabs.ts')).History);
+export const EditObject = lazy(async () => (await import('./lazy-tabs.ts')).EditObject);
 
 interface ObjectPageProps {
   readonly view: View;

@@ -8,6 +8,7 @@ import { linkToList } from '../model/links.ts';
 import { listConditions, statusSummaryOf } from '../../src/api/status-summary.ts';
 import { capitalize, formatValue, labelField, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, Dot, Facts, Notice, ObjectLink, SmallTable } from '../widgets/parts.tsx';
+import { GitNotice } from './git-notice.tsx';
 import type { View } from './view.ts';
 
 interface OverviewProps {
@@ -20,6 +21,7 @@ export function Overview({ view, object }: OverviewProps) {
   return (
     <div class="cards">
       <Why object={object} />
+      <GitNotice object={object} />
       {view.drawCards?.(object)}
       <About view={view} object={object} />
       <Relations view={view} object={object} />

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 
+import { isWitness } from '../../src/api/cluster/witness.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { memberSettings } from '../../src/api/defaults.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
@@ -164,10 +165,16 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
           </>
         )}
       </div>
-      <a class="hint" href={linkToList(instances, { q: `member:${name}` })}>
-        {count(own.length, 'instance')}
-        <span class="unseen"> on {name}</span>
-      </a>
+      {isWitness(member) && own.length === 0 ? (
+        <p class="hint">
+          <span class="chip">Witness</span> It votes, and runs no instances.
+        </p>
+      ) : (
+        <a class="hint" href={linkToList(instances, { q: `member:${name}` })}>
+          {count(own.length, 'instance')}
+          <span class="unseen"> on {name}</span>
+        </a>
+      )}
     </div>
   );
 }

@@ -9,15 +9,15 @@ import { groupOf, refer } from '../model/kinds.ts';
 import { linkToList, linkToPage, readRoute, type Route } from '../model/links.ts';
 import { ObjectList } from '../objects/object-list.tsx';
 import { EditObject, ObjectPage } from '../objects/object-page.tsx';
-import { Plan } from '../views/member/plans.tsx';
 import { addressView } from '../views/network-views.tsx';
 import { plainView } from '../views/plain-view.ts';
 import { findView, sections, type Section, isOffered } from '../views/sections.ts';
 import { lazy, Loading } from '../widgets/lazy.tsx';
 import { Card, PageHead, Tabs } from '../widgets/parts.tsx';
-import { AccountPage } from './account-page.tsx';
 import { ClusterPage, ProblemsPage } from './cluster-page.tsx';
 
+const Plan = lazy(async () => (await import('../views/lazy-views.ts')).Plan);
+const AccountPage = lazy(async () => (await import('./lazy-pages.ts')).AccountPage);
 const WhoMay = lazy(async () => (await import('./lazy-pages.ts')).WhoMay);
 const NewObject = lazy(async () => (await import('../editor/new-object.tsx')).NewObject);
 const AuditPage = lazy(async () => (await import('./lazy-pages.ts')).AuditPage);

@@ -2,6 +2,7 @@ import {
   Activity,
   Archive,
   Boxes,
+  GitBranch,
   HardDrive,
   Layers,
   LayoutDashboard,
@@ -21,6 +22,7 @@ import { titleOf } from '../objects/object-list.tsx';
 import type { View } from '../objects/view.ts';
 import { accessViews } from './access-views.tsx';
 import { eventView } from './event-view.tsx';
+import { gitView } from './git/git-view.ts';
 import { imageView } from './image-view.tsx';
 import { instanceView } from './instance/instance-view.tsx';
 import { linkViews } from './link-views.tsx';
@@ -160,6 +162,7 @@ export const sections: readonly Section[] = [
     icon: Network,
     places: networkViews.map(list).toSpliced(1, 0, page('Addresses', 'addresses')),
   },
+  { title: 'Git', icon: GitBranch, places: [list(gitView)] },
   {
     title: 'Access',
     icon: Users,

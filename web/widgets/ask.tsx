@@ -14,7 +14,7 @@ export interface Prompt<Name extends string> {
   readonly hint?: string;
   readonly initial?: string;
   readonly isOptional?: boolean;
-  readonly type?: 'file' | 'long';
+  readonly type?: 'file' | 'long' | 'password';
   readonly choices?: readonly string[];
   /** Suggestions only. Any value can be typed, because a user may use objects that they may not list. */
   readonly suggest?: (values: Readonly<Record<Name, string>>) => readonly string[];
@@ -139,6 +139,7 @@ function PromptField<Name extends string>({ prompt, values, onInput }: PromptFie
     <div class="field">
       <label for={id}>{label}</label>
       {type === 'file' && <input {...common} type="file" multiple />}
+      {type === 'password' && <input {...common} type="password" value={values[name]} autocomplete="off" />}
       {type === 'long' && <textarea {...common} rows={5} value={values[name]} spellcheck={false} />}
       {choices !== undefined && (
         <select {...common} value={values[name]}>

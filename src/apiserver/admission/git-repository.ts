@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { listRepositorySecrets } from '../../api/cluster/repository-secrets.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { gitRepositories } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
@@ -16,11 +17,9 @@ export const admitGitRepository: AdmissionRule = ({ kind, place, user, object, s
   if (group !== musterGroup || plural !== gitRepositories.plural || object === undefined) return undefined;
   const orders = ordersOf(object);
   if (stored !== undefined && isDeepStrictEqual(orders, ordersOf(stored))) return undefined;
-  const { serviceAccountName, secretName, webhookSecretName, decryptionSecretName } = orders;
-  const secrets = [secretName, webhookSecretName, decryptionSecretName].filter((name) => name !== undefined);
   const rights = [
-    { verb: 'create', resource: 'serviceaccounts', subresource: 'token', name: serviceAccountName },
-    ...secrets.map((name) => ({ verb: 'get', resource: 'secrets', name })),
+    { verb: 'create', resource: 'serviceaccounts', subresource: 'token', name: orders.serviceAccountName },
+    ...listRepositorySecrets(orders).map((name) => ({ verb: 'get', resource: 'secrets', name })),
   ];
   const { namespace = '' } = place;
   const lacking = rights.find(

@@ -1,6 +1,6 @@
-import type { BackupSchedule } from '../../../src/api/generated/backup-schedule.ts';
+import type { BackupSchedule, BackupScheduleStatus } from '../../../src/api/generated/backup-schedule.ts';
 import { capitalize, formatSize } from '../../model/words.ts';
-import { Ago, Card, Facts } from '../../widgets/parts.tsx';
+import { Ago, Card, Facts, Meter } from '../../widgets/parts.tsx';
 
 interface Props {
   readonly schedule: BackupSchedule;
@@ -18,7 +18,30 @@ export function LastBackup({ schedule: { status: { running, lastComplete } = {} 
           </>
         )}
       </p>
-      {running !== undefined && <p class="muted">Backing up now: {running.message}</p>}
+      {running !== undefined && <Progress running={running} />}
+    </>
+  );
+}
+
+function Progress({
+  running: { startedAt, message, items },
+}: {
+  readonly running: NonNullable<BackupScheduleStatus['running']>;
+}) {
+  return (
+    <>
+      <p>
+        Backing up now, started <Ago at={startedAt} />
+      </p>
+      {items !== undefined && (
+        <Meter
+          isProgress
+          label="Backup progress"
+          share={items.done / items.total}
+          text={`${items.done} of ${items.total} disks and images done`}
+        />
+      )}
+      <p class="muted">{message}</p>
     </>
   );
 }

@@ -74,6 +74,8 @@ function Placement({ instance: { status = {} } }: { readonly instance: Instance 
       />,
       reason,
     ]);
+  // A move or a healing records no new decision.
+  const isOutdated = member !== undefined && chosen !== undefined && chosen !== member;
   const winner = [
     chosen,
     <Badge standing={{ tone: 'good', word: 'Selected' }} />,
@@ -92,11 +94,15 @@ function Placement({ instance: { status = {} } }: { readonly instance: Instance 
           </p>
         )
       )}
-      <SmallTable
-        heads={['Member', 'Result', 'Reason']}
-        rows={chosen === undefined ? rows : [winner, ...rows]}
-        empty={member === undefined ? 'Waiting for the scheduler.' : 'No scheduling decision is recorded.'}
-      />
+      {isOutdated ? (
+        <p class="muted">The scheduler had first placed it on {chosen}.</p>
+      ) : (
+        <SmallTable
+          heads={['Member', 'Result', 'Reason']}
+          rows={chosen === undefined ? rows : [winner, ...rows]}
+          empty={member === undefined ? 'Waiting for the scheduler.' : 'No scheduling decision is recorded.'}
+        />
+      )}
     </Card>
   );
 }

@@ -22,7 +22,11 @@ import { ask } from '../../widgets/ask.tsx';
 import { Command } from '../../widgets/button.tsx';
 import { Ago, Card, Facts, Meter, SmallTable, drawBytesMeter } from '../../widgets/parts.tsx';
 import { UsageCard } from '../usage-card.tsx';
-import { Maintenance, Plan, Removal } from './plans.tsx';
+import { lazy } from '../../widgets/lazy.tsx';
+
+const Maintenance = lazy(async () => (await import('../lazy-views.ts')).Maintenance);
+const Plan = lazy(async () => (await import('../lazy-views.ts')).Plan);
+const Removal = lazy(async () => (await import('../lazy-views.ts')).Removal);
 
 function askForMember(): void {
   ask({
