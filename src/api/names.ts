@@ -43,6 +43,8 @@ export const assumeNoStraysAnnotation = 'muster.dev/assume-no-strays';
 export const discardStraysAnnotation = 'muster.dev/discard-strays';
 /** An annotation set to `true` on an object being created: it was lost, and is restored with its previous uid and status. */
 export const restoreAnnotation = 'muster.dev/restore';
+/** Lists the fields that a write removes. It is not stored. */
+export const unsetAnnotation = 'muster.dev/unset';
 /** An annotation on a limit, a Namespace or the Cluster: the contact for users who hit a limit. */
 export const contactAnnotation = 'muster.dev/contact';
 

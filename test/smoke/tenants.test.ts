@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { restorePoints } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
@@ -24,6 +24,13 @@ describe('smoke: two tenants on one member', function () {
     [red, blue] = await Promise.all([addTenant(cluster(), 'red'), addTenant(cluster(), 'blue')]);
     await Promise.all([launchStuck(red, 9), blue.muster('launch busybox web -v data:/data')]);
     await blue.muster(['exec', 'web', '--', 'sh', '-c', 'echo saved >/data/mark']);
+  });
+
+  it('exports the cluster as manifests that match it', async () => {
+    const site = path.join(cluster().directory, 'site');
+    await runMuster(cluster(), ['git', 'export', site]);
+    assert.match(await readFile(`${site}/namespaces/blue/5-instances/web.yaml`, 'utf8'), /volume: data/);
+    assert.match(await runMuster(cluster(), ['plan', '-R', '-f', site]), /^Plan: no changes/);
   });
 
   it("records one tenant's command output while another tenant's commands reach their output limit", async () => {

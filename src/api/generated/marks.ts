@@ -90,4 +90,5 @@ export const markRules: ReadonlyMap<string, MetadataKeyRules> = new Map<string, 
   ["muster.dev/trash-group",{"guard":"creator","copy":"drop","restore":"drop"}],
   ["muster.dev/unaccepted",{"guard":"administrator","copy":"drop","restore":"keep"}],
   ["muster.dev/unreported",{"guard":"writer","copy":"drop","restore":"drop"}],
+  ["muster.dev/unset",{"guard":"writer","copy":"drop","restore":"drop"}],
 ]);

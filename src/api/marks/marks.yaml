@@ -899,3 +899,14 @@ unreported:
   restore: drop
   meaning: >-
     `muster trash restore --overwrite` has not reported its success yet, so that repeating the command does not undo it.
+
+unset:
+  part: annotation
+  setBy: user
+  on: any kind
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    Up to 50 comma-separated fields, such as `spec.devices.eth0`, that the write removes, whoever has set them. It is not
+    stored. An [export](../how-to/export-cluster.md#removed-defaults) removes defaults with it.

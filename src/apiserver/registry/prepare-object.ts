@@ -70,10 +70,18 @@ export function prepareUpdate(
     return { object: orderKeys(kind, object), unknownFields };
   }
   const kept = served.statusSubresource ? withStatusOf(defaulted, stored) : defaulted;
-  const metadata = { ...clientMeta(metadataOf(kept)), ...serverMeta(metadataOf(stored)) };
+  const given = keepEmptyAnnotations(clientMeta(metadataOf(kept)), metadataOf(stored));
+  const metadata = { ...given, ...serverMeta(metadataOf(stored)) };
   const prepared = withMetadata(kept, metadata);
   const object = orderKeys(kind, served.prepare?.(prepared, stored) ?? prepared);
   return { object: withNextGeneration(served, object, stored), unknownFields };
+}
+
+/** No annotations and an empty map of them are the same. `kubectl diff` sends the latter, and must see no change. */
+function keepEmptyAnnotations(metadata: ObjectMeta, { annotations: stored }: ObjectMeta): ObjectMeta {
+  const { annotations, ...rest } = metadata;
+  if (![annotations, stored].every((one) => one === undefined || isDeepStrictEqual(one, {}))) return metadata;
+  return stored === undefined ? rest : { ...rest, annotations: stored };
 }
 
 function withStatusOf(object: JsonObject, stored: JsonObject): JsonObject {

@@ -83,4 +83,13 @@ export function addGitCommands(program: Command): void {
   add('remove <name>', 'remove a repository, and keep its objects')
     .alias('rm')
     .action(lazyClusterAction(async () => (await load()).removeRepository));
+  git
+    .command('export <directory>')
+    .description("write the cluster's objects into a new directory, as manifests for a repository")
+    .addOption(
+      listOption('--age <recipient>', 'include the Secrets, encrypted with SOPS for this age public key'),
+    )
+    .action(
+      lazyClusterAction(async () => (await import('../git-export/export-cluster.ts')).exportCluster, syncMs),
+    );
 }

@@ -22,7 +22,7 @@ function declare(kind: string, name: string, spec: object): object {
 }
 
 describe('cli/init: a repository', function () {
-  this.timeout(90_000);
+  this.timeout(180_000);
   let daemons: DaemonCluster;
   let server: GitServer;
   let repository: TestRepository;

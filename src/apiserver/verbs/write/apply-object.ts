@@ -17,6 +17,7 @@ import type { JsonObject } from '../../../base/json-object.ts';
 import { validateApplyConfiguration } from './applied-configuration.ts';
 import { checkMayCreate, insertObject } from './create-object.ts';
 import { checkUidIsKept, requireStoredObject, namespacedNameOf } from '../object-place.ts';
+import { takeUnsetRequest, withoutPaths } from './unset-fields.ts';
 import { replaceObject } from './replace-object.ts';
 import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { managerIdentity } from './track-update.ts';
@@ -93,14 +94,15 @@ function mergeApplied(
 ): { readonly input: JsonObject; readonly tracking: FieldTrackingMode } {
   const { kind } = context;
   const self = managerIdentity(context, options.fieldManager, 'Apply');
+  const { rest, paths } = takeUnsetRequest(kind.served, configuration);
   const { object, managers } = applyToObject({
     live,
-    configuration,
+    configuration: rest,
     self,
     isForced: options.isForced,
     time: formatTimestamp(clock.now()),
     findType: typesOfKind(registry, kind),
-    applyDefaults: (merged) => completeMerged(kind, merged),
+    applyDefaults: (merged) => completeMerged(kind, withoutPaths(merged, paths)),
   });
   return { input: object, tracking: { kind: 'apply', self, managers } };
 }

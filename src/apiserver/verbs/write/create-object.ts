@@ -21,6 +21,7 @@ import { buildDefaultProfileWrite } from './first-profile.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { checkNamespaceMatches, namespacedNameForCreate } from '../object-place.ts';
 import type { ObjectResult, ResourceContext } from '../resource-context.ts';
+import { withoutUnsetFields } from './unset-fields.ts';
 import { restoreObject } from './restore-object.ts';
 import { trackUpdate } from './track-update.ts';
 import { type WriteOptions, parseWriteOptions, reportFieldValidation } from './write-options.ts';
@@ -90,7 +91,8 @@ async function insertOnce(
   const mode = tracking ?? trackUpdate(context, { input, options });
   const writer = identifyWriter(context, { self: mode.self, input, stored: undefined });
   const unburied = prepareDeclaredCreation(deps, context, { writer, place, input });
-  const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
+  const wanted = withoutUnsetFields(kind.served, input);
+  const { object: created, unknownFields } = prepareCreate(kind, wanted, place, deps.clock.now());
   const prepared = restoreObject(deps, context, place, { input, created });
   reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,

@@ -26,6 +26,7 @@ import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { type WriteOptions, reportFieldValidation } from './write-options.ts';
 import { listWrittenFields } from '../../audit/changed-fields.ts';
+import { withoutUnsetFields } from './unset-fields.ts';
 
 interface Replacement {
   readonly place: NamespacedName;
@@ -57,7 +58,8 @@ export async function replaceObject(
     ofApply === undefined
       ? prepareDeclaredUpdate(deps, context, { self: tracking.self, input, stored })
       : { ...ofApply, input };
-  const { object: prepared, unknownFields } = prepareUpdate(kind, declared.input, stored, subresource);
+  const wanted = withoutUnsetFields(kind.served, declared.input, stored);
+  const { object: prepared, unknownFields } = prepareUpdate(kind, wanted, stored, subresource);
   reportFieldValidation({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,
     warnings: exchange.warnings,

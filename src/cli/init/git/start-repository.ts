@@ -94,7 +94,8 @@ function describeFailure(cause: string, kubeconfig: string): string {
     ...(hasOtherPool
       ? [
           'The pool "local" exists with other settings. Declare it under another name, or delete it while it is ' +
-            'empty, so that the repository creates it: muster profile device remove default root; muster storage delete local',
+            'empty, so that the repository creates it: muster profile device remove default root; muster storage delete local; ' +
+            'muster profile device add default root disk path=/ pool=local',
         ]
       : []),
     `Fix the cause and run this command again. For details: muster --kubeconfig ${kubeconfig} git status ${site}`,
