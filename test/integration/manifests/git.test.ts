@@ -225,7 +225,8 @@ describe('daemon: a Git repository', function () {
     await api.create(roleBindings, { ...binding, metadata: at('ci') } as RoleBinding, signal);
     const { server: address, ...admin } = readAdmin();
     const { caPem } = admin;
-    const [asAdmin, anonymous] = [createTestClient(address, admin), createTestClient(address, { caPem })];
+    const asAdmin = createTestClient(address, admin);
+    const anonymous = createTestClient(address, { caPem });
     await using _ = { [Symbol.asyncDispose]: () => asAdmin.close().then(() => anonymous.close()) };
     const core = `/api/v1/namespaces/${namespace}`;
     const tokenRequest = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
