@@ -20,6 +20,7 @@ import {
   withLinkAuthentication,
   createClusterLinkCache,
   type ClusterLinkCache,
+  readPeerKeySha256,
   serverNameOf,
 } from './authn/links.ts';
 import { createOidcIssuer } from './authn/oidc.ts';
@@ -295,7 +296,11 @@ function createServer(
 
 function isOfRevokedLink(socket: PeerCertificateSource, links: ClusterLinkCache): boolean {
   const serverName = serverNameOf(socket);
-  return parseLinkServerName(serverName) !== undefined && links.answering(serverName) === undefined;
+  if (parseLinkServerName(serverName) === undefined) return false;
+  const known = links.answering(serverName);
+  if (known?.link.spec.preSharedKeySecret === undefined) return known === undefined;
+  // A new pre-shared key can replace the link's peer.
+  return known.record.peer?.fingerprint !== readPeerKeySha256(socket);
 }
 
 function hasGoodLogin(socket: PeerCertificateSource, { authenticate }: ListenerDeps): boolean {

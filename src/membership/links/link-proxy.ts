@@ -20,7 +20,8 @@ interface Way {
 
 /** The connections of this member to one other cluster. */
 interface Line {
-  readonly uid: string;
+  /** From `identifyPeer`. */
+  readonly peer: string;
   readonly agent: Agent;
   readonly revoked: AbortController;
 }
@@ -40,7 +41,7 @@ export function createLinkProxy(links: ClusterLinkCache, clock: Clock): Disposab
     agent.destroy();
   };
   const endRevoked = (): void => {
-    for (const [name, line] of lines) if (links.find(name)?.record.uid !== line.uid) end(name, line);
+    for (const [name, line] of lines) if (identifyPeer(links.find(name)) !== line.peer) end(name, line);
   };
   const unsubscribe = links.subscribe(endRevoked);
   return {
@@ -57,10 +58,12 @@ export function createLinkProxy(links: ClusterLinkCache, clock: Clock): Disposab
       );
     },
     async handle(asked) {
-      const { name, uid = '' } = (asked.object as unknown as ClusterLink).metadata; // the ClusterLink was validated when stored
+      const { name } = (asked.object as unknown as ClusterLink).metadata; // the ClusterLink was validated when stored
       const { addresses } = findWay(name, links.find(name));
       endRevoked();
-      const line = lines.get(name) ?? openLine(uid, () => findWay(name, links.find(name)), clock);
+      const line =
+        lines.get(name) ??
+        openLine(identifyPeer(links.find(name)), () => findWay(name, links.find(name)), clock);
       lines.set(name, line);
       const signal = AbortSignal.any([asked.signal, line.revoked.signal]);
       await proxyToLinkedCluster(
@@ -73,6 +76,11 @@ export function createLinkProxy(links: ClusterLinkCache, clock: Clock): Disposab
       for (const [name, line] of lines) end(name, line);
     },
   };
+}
+
+/** Changes when the link is deleted or created again, and when a new pre-shared key replaces its peer. */
+function identifyPeer(known: KnownLink | undefined): string {
+  return `${known?.record.uid ?? ''} ${known?.record.peer?.fingerprint ?? ''}`;
 }
 
 function findWay(name: string, known: KnownLink | undefined): Way {
@@ -102,7 +110,7 @@ function findWay(name: string, known: KnownLink | undefined): Way {
   return { trust, addresses: addresses.toSorted((a, b) => Number(active.has(b)) - Number(active.has(a))) };
 }
 
-function openLine(uid: string, find: () => Way, clock: Clock): Line {
+function openLine(peer: string, find: () => Way, clock: Clock): Line {
   const revoked = new AbortController();
   const dial = async (): Promise<Duplex> => {
     using deadline = createDeadline(clock, dialMs, 'connecting', revoked.signal);
@@ -115,5 +123,5 @@ function openLine(uid: string, find: () => Way, clock: Clock): Line {
     dial().then((stream) => report(null, stream), report);
     return undefined;
   };
-  return { uid, agent, revoked };
+  return { peer, agent, revoked };
 }

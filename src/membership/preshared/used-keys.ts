@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiError, isApiError } from '../../api/api-error.ts';
 import { secrets, type Secret } from '../../api/builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
-import { systemNamespace } from '../../api/names.ts';
+import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
 import { asObject, parseJson } from '../../base/json-object.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
@@ -95,7 +95,8 @@ function write(
   signal: AbortSignal,
 ): Promise<Secret> {
   if (stored !== undefined) return clusterApi.update(secrets, { ...stored, data }, signal);
-  const metadata = { ...usedKeysSecretRef };
+  // The label keeps the record out of an export, whose manifest would otherwise reset it.
+  const metadata = { ...usedKeysSecretRef, labels: { [managedByLabel]: managedByMuster } };
   return clusterApi.create(
     secrets,
     { apiVersion: 'v1', kind: 'Secret', metadata, type: secretType, data },

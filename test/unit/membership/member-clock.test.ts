@@ -91,6 +91,7 @@ const harmless: Readonly<Record<string, string>> = {
   'membership/joining/token-claim.ts': again,
   'membership/links/exchange-token.ts': again,
   'membership/links/link-reconcile-context.ts': pinned,
+  'membership/preshared/fetch-join-ticket.ts': pinned,
   'restore/apply/restore-into-existing-objects.ts': stamp,
   'restore/reconcile-restores.ts': stamp,
 };
