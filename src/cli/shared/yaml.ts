@@ -1,4 +1,5 @@
-import { dump, load } from 'js-yaml';
+import { DEFAULT_SCALAR_STYLE_RULES, dump, load, SCALAR_STYLE, type ScalarLayout } from 'js-yaml';
+import { readAsKubectl } from '../../documents/scalars.ts';
 
 /** Parses one user-written YAML document. Throws with the line and column if it is invalid. */
 export function parseYaml(text: string, limits?: { readonly maxAliases: number }): unknown {
@@ -8,4 +9,17 @@ export function parseYaml(text: string, limits?: { readonly maxAliases: number }
 /** Formats an object as readable YAML, like `kubectl get -o yaml`. */
 export function formatYaml(value: object): string {
   return dump(value, { noRefs: true, lineWidth: -1 });
+}
+
+/** Like `formatYaml`, for a file that kubectl must read back unchanged. */
+export function formatManifest(object: object): string {
+  const scalarStyleRules = [quoteForKubectl, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)];
+  return dump(object, { noRefs: true, lineWidth: -1, scalarStyleRules });
+}
+
+/** kubectl reads more texts as numbers than any version of YAML does, such as `0X1B` and `1e1_`. */
+function quoteForKubectl(layout: ScalarLayout): void {
+  const { tag, value } = layout.node;
+  if (tag.endsWith('str') && typeof readAsKubectl(value) === 'number')
+    layout.style = SCALAR_STYLE.SINGLE_QUOTED;
 }

@@ -8,10 +8,11 @@ import { builtInKinds } from '../../../src/apiserver/schema/builtin/built-in-kin
 import { alwaysEmptyKinds } from '../../../src/apiserver/schema/builtin/always-empty-kinds.ts';
 import { asObject, asText, valueAt } from '../../../src/base/json-object.ts';
 import { exportedMarks } from '../../../src/cli/git-export/clean-object.ts';
-import { formatManifest, nameManifestFile } from '../../../src/cli/git-export/format-manifest.ts';
+import { nameManifestFile } from '../../../src/cli/git-export/file-layout.ts';
 import { exportRules, omittedKinds } from '../../../src/cli/git-export/kind-rules.ts';
 import { planExport } from '../../../src/cli/git-export/plan-export.ts';
 import type { ExportItem } from '../../../src/cli/git-export/read-objects.ts';
+import { formatManifest } from '../../../src/cli/shared/yaml.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 
 function build(kind: string, key: string, fields: object = {}, meta: object = {}): ExportItem {

@@ -1,8 +1,6 @@
-import { DEFAULT_SCALAR_STYLE_RULES, dump, SCALAR_STYLE, type ScalarLayout } from 'js-yaml';
 import { compareText } from '../../base/compare-text.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { readAsKubectl } from '../../documents/scalars.ts';
 import { exportRules } from './kind-rules.ts';
 import type { ExportItem } from './read-objects.ts';
 
@@ -40,16 +38,4 @@ export function sortKeys<T>(value: T): T {
 
 function rankOf(key: string): number {
   return firstKeys.includes(key) ? firstKeys.indexOf(key) : firstKeys.length;
-}
-
-export function formatManifest(object: object): string {
-  const scalarStyleRules = [quoteForKubectl, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)];
-  return dump(object, { noRefs: true, lineWidth: -1, scalarStyleRules });
-}
-
-/** kubectl reads more texts as numbers than any version of YAML does, such as `0X1B` and `1e1_`. */
-function quoteForKubectl(layout: ScalarLayout): void {
-  const { tag, value } = layout.node;
-  if (tag.endsWith('str') && typeof readAsKubectl(value) === 'number')
-    layout.style = SCALAR_STYLE.SINGLE_QUOTED;
 }
