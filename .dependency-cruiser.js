@@ -59,7 +59,7 @@ const homes = {
   chokidar: ['src/manifests/', 'src/hostagent/sensors/'],
   'acme-client': ['src/membership/acme/'],
   s3mini: ['src/backup/s3-store.ts'],
-  'age-encryption': ['src/backup/encryption.ts'],
+  'age-encryption': ['src/backup/encryption.ts', 'src/documents/sops/age-keys.ts'],
   pino: ['src/base/logger.ts'],
 };
 // A backend imports no folder beside its own, but for those that are there for all of them.

@@ -48,7 +48,11 @@ export async function assessHealth(
   for (const { planned, reason, message } of found.slice(0, maxListed)) {
     const shown = (await mayRead(deps, planned, signal)) ? message : 'the ServiceAccount may not read it';
     const object = describeRef(refOf(planned.object));
-    unhealthy.push({ object, reason, message: sanitizeAndTruncateLine(shown.replaceAll('\n', '; '), longestMessage) });
+    unhealthy.push({
+      object,
+      reason,
+      message: sanitizeAndTruncateLine(shown.replaceAll('\n', '; '), longestMessage),
+    });
   }
   const [first] = unhealthy;
   if (first === undefined)

@@ -79,7 +79,10 @@ describe('manifests: a site in Git', function () {
     const changed = await encryptWithSops(plain.replace(marker, `${marker}2`), key);
     const plan = await site.muster(`plan -f - -n ${namespace} --repository main`, changed);
     assert.match(plan.stdout, /Secret vault\/login +change +.*data\.password/);
-    assert.match((await site.muster('plan -f -', changed)).stderr, /pass --repository or --decryption-secret/);
+    assert.match(
+      (await site.muster('plan -f -', changed)).stderr,
+      /pass --repository or --decryption-secret/,
+    );
 
     await setKeys(next);
     assert.match(await repository.sync(), /^ApplyFailed: .* is encrypted for age1/);
@@ -89,7 +92,9 @@ describe('manifests: a site in Git', function () {
 
     const status = await site.muster(`git status main -n ${namespace}`);
     assert.deepEqual(
-      await findSecretLeaks(site.api, marker, { outputs: [...outputs, plan.stdout, plan.stderr, status.stdout] }),
+      await findSecretLeaks(site.api, marker, {
+        outputs: [...outputs, plan.stdout, plan.stderr, status.stdout],
+      }),
       ['Secret vault/login'],
     );
   });
@@ -110,7 +115,11 @@ describe('manifests: a site in Git', function () {
     const place = { name: 'app', namespace };
     const readValue = async () => (await site.api.get(configMaps, place, neverAborted))?.data?.['value'];
 
-    await git.commit({ 'base/image.yaml': buildImage('busybox'), 'base/db.yaml': buildSet('busybox'), 'app/a.yaml': buildConfigMap('app', '1') });
+    await git.commit({
+      'base/image.yaml': buildImage('busybox'),
+      'base/db.yaml': buildSet('busybox'),
+      'app/a.yaml': buildConfigMap('app', '1'),
+    });
     await assert.rejects(add('app', { dependsOn: ['app'] }), /cannot depend on itself/);
     await add('app', { dependsOn: ['base'] });
     await expect('app', 'Ready', /^DependencyFailed: .* GitRepository base, which does not exist/);
@@ -125,8 +134,15 @@ describe('manifests: a site in Git', function () {
     assert.match(await syncNow(site.api, place), /waits for GitRepository base/);
     await expect('base', 'Healthy', /^(Failed|Progressing): InstanceSet default\/db: .*missing/);
     await expect('base', 'Ready', /^Applied/);
-    await expect('app', 'Ready', /waits for GitRepository base, which is not healthy: InstanceSet default\/db/);
-    assert.match((await site.muster('git status base')).stdout, /Not healthy:\n {2}InstanceSet default\/db: /);
+    await expect(
+      'app',
+      'Ready',
+      /waits for GitRepository base, which is not healthy: InstanceSet default\/db/,
+    );
+    assert.match(
+      (await site.muster('git status base')).stdout,
+      /Not healthy:\n {2}InstanceSet default\/db: /,
+    );
     assert.equal(await readValue(), '1');
     await site.api.delete(configMaps, place, {}, neverAborted);
     await eventually('the revert', 20_000, async () => assert.equal(await readValue(), '1'));

@@ -12,7 +12,13 @@ import { encryptSecret } from '../../../src/documents/sops/encrypt-secret.ts';
 import type { DecryptionKeys } from '../../../src/manifests/decrypt-manifest.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { parseManifest } from '../../../src/manifests/parse-manifest.ts';
-import { createAgeKey, encryptWithSops, onlySecretData, runSops, type AgeKey } from '../../support/clients/sops.ts';
+import {
+  createAgeKey,
+  encryptWithSops,
+  onlySecretData,
+  runSops,
+  type AgeKey,
+} from '../../support/clients/sops.ts';
 
 const marker = 'm4rker-in-a-secret';
 const secret = `apiVersion: v1
@@ -58,7 +64,9 @@ describe('manifests: files that the real sops has written', function () {
   });
 
   async function read(text: string, { isBuilt = false, file = 'a.yaml', using = keys } = {}) {
-    const { files, undecrypted } = await parseCommit({ files: [{ file, text }], isBuilt }, [], { keys: using });
+    const { files, undecrypted } = await parseCommit({ files: [{ file, text }], isBuilt }, [], {
+      keys: using,
+    });
     const parsed = files.filter((one) => 'objects' in one);
     return {
       objects: parsed.flatMap(({ objects }) => objects.map(({ object }) => object)),
@@ -103,8 +111,12 @@ describe('manifests: files that the real sops has written', function () {
   });
 
   it('give unquoted numbers and booleans as text', async () => {
-    const { objects } = await read(await encryptWithSops(secret.replace(marker, '5432').replace(': app', ': true'), key));
-    assert.deepEqual(objects, [{ ...(load(secret) as object), stringData: { password: '5432', user: 'true' } }]);
+    const { objects } = await read(
+      await encryptWithSops(secret.replace(marker, '5432').replace(': app', ': true'), key),
+    );
+    assert.deepEqual(objects, [
+      { ...(load(secret) as object), stringData: { password: '5432', user: 'true' } },
+    ]);
   });
 
   it('are refused after a change without sops, which sops refuses too', async () => {
@@ -117,7 +129,10 @@ describe('manifests: files that the real sops has written', function () {
       [encrypted.replace(/,tag:.*/, ''), /stringData\.password cannot be decrypted/],
       [encrypted.replace(/(FILE-----\n +)..../, '$1AAAA'), /its sops block is damaged at age1/],
       [encrypted.replace(/ +mac: .*\n/, ''), /lacks mac or lastmodified/],
-      [encrypted.replace(/^sops:[^]*/m, ''), /stringData\.password is SOPS ciphertext, but the document has no sops/],
+      [
+        encrypted.replace(/^sops:[^]*/m, ''),
+        /stringData\.password is SOPS ciphertext, but the document has no sops/,
+      ],
     ] as const;
     for (const [text, want] of changes) {
       await expectRefusal(text, want);
@@ -130,7 +145,13 @@ describe('manifests: files that the real sops has written', function () {
       await encryptWithSops(secret, other),
       new RegExp(`encrypted for ${other.recipient}, but the key is that of ${key.recipient}`),
     );
-    const types = { pgp: 'PGP', kms: 'AWS KMS', gcp_kms: 'GCP KMS', hc_vault: 'Vault', key_groups: 'key groups' };
+    const types = {
+      pgp: 'PGP',
+      kms: 'AWS KMS',
+      gcp_kms: 'GCP KMS',
+      hc_vault: 'Vault',
+      key_groups: 'key groups',
+    };
     for (const [field, name] of Object.entries(types))
       await expectRefusal(encrypted.replace(' age:', ` ${field}:`), new RegExp(`${name}, but only age`));
     await expectRefusal(encrypted.replace(key.recipient, 'ssh-ed25519 AAAA'), /for an SSH key/);
@@ -141,15 +162,29 @@ describe('manifests: files that the real sops has written', function () {
   });
 
   it('are read with age if they also have a key of another type', async () => {
-    const mixed = encrypted.replace(/^sops:\n/m, 'sops:\n    hc_vault: [{ vault_address: "http://vault.invalid" }]\n');
+    const mixed = encrypted.replace(
+      /^sops:\n/m,
+      'sops:\n    hc_vault: [{ vault_address: "http://vault.invalid" }]\n',
+    );
     assert.deepEqual((await read(mixed)).objects, [load(secret)]);
   });
 
   it('are refused if more than the data of a Secret is encrypted', async () => {
-    await expectRefusal(await encryptWithSops(secret, key, []), /^apiVersion is encrypted, .* encrypted_regex/);
+    await expectRefusal(
+      await encryptWithSops(secret, key, []),
+      /^apiVersion is encrypted, .* encrypted_regex/,
+    );
     const configMap = secret.replace('Secret', 'ConfigMap').replace('stringData', 'data');
-    await expectRefusal(await encryptWithSops(configMap, key), /^ConfigMap login: data\.password is encrypted/);
-    const own = dump({ apiVersion: 'example.org/v1', kind: 'Box', metadata: { name: 'a' }, items: [load(secret)] });
+    await expectRefusal(
+      await encryptWithSops(configMap, key),
+      /^ConfigMap login: data\.password is encrypted/,
+    );
+    const own = dump({
+      apiVersion: 'example.org/v1',
+      kind: 'Box',
+      metadata: { name: 'a' },
+      items: [load(secret)],
+    });
     await expectRefusal(await encryptWithSops(own, key), /^Box a: items\.stringData\.password is encrypted/);
   });
 
@@ -167,9 +202,14 @@ describe('manifests: files that the real sops has written', function () {
       'kustomization.yaml': 'secretGenerator: [{ name: env, envs: [a.env] }]',
       'a.env': await encryptWithSops(`TOKEN=${marker}\n`, key, [], 'a.env'),
     });
-    await expectRefusal(generated, /^Secret env-\w+: data\.TOKEN contains SOPS ciphertext/, { isBuilt: true });
+    await expectRefusal(generated, /^Secret env-\w+: data\.TOKEN contains SOPS ciphertext/, {
+      isBuilt: true,
+    });
     // Without a key, earlier releases applied this, and a program in an instance may decrypt it.
-    const { objects, warnings } = await read(generated, { isBuilt: true, using: { obstacle: 'there is no key' } });
+    const { objects, warnings } = await read(generated, {
+      isBuilt: true,
+      using: { obstacle: 'there is no key' },
+    });
     assert.deepEqual([objects.length, warnings.length], [1, 1]);
   });
 
@@ -177,7 +217,10 @@ describe('manifests: files that the real sops has written', function () {
     await expectRefusal(encrypted, /^Secret login: it is encrypted with SOPS, but there is no key$/, {
       using: { obstacle: 'there is no key' },
     });
-    const parsed = parseManifest({ file: 'a.yaml', text: encrypted }, createExpansionBudget(encrypted.length));
+    const parsed = parseManifest(
+      { file: 'a.yaml', text: encrypted },
+      createExpansionBudget(encrypted.length),
+    );
     assert.match('problem' in parsed ? parsed.problem : '', /only a GitRepository decrypts/);
   });
 
@@ -194,6 +237,9 @@ describe('manifests: files that the real sops has written', function () {
       () => parseAgeIdentities({ 'a.agekey': broken }),
       () => encryptSecret({}, [broken], 0),
     ])
-      await assert.rejects(attempt, (error: Error) => /age/.test(error.message) && !error.message.includes(broken));
+      await assert.rejects(
+        attempt,
+        (error: Error) => /age/.test(error.message) && !error.message.includes(broken),
+      );
   });
 });

@@ -28,7 +28,9 @@ export async function runSops(
   try {
     await writeFile(path.join(directory, name), text);
     const env = { HOME: directory, ...(key && { SOPS_AGE_KEY: key.identity }) };
-    return await runCommand(path.join(root, 'build/bin/sops'), [...args, path.join(directory, name)], { env });
+    return await runCommand(path.join(root, 'build/bin/sops'), [...args, path.join(directory, name)], {
+      env,
+    });
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -16,6 +16,8 @@ const build = (kind: string, metadata: object = {}, rest: object = {}): Kubernet
   ...rest,
 });
 
+const withoutKeys = { keys: { obstacle: 'there is no key' } };
+
 describe('manifests/git', () => {
   describe('find-drift', () => {
     const owning = (manager: string, ...names: string[]) => ({
@@ -58,7 +60,7 @@ describe('manifests/git', () => {
       ];
       return planCommit(
         { metadata: { name: 'r', namespace: 'blue' } },
-        await parseCommit({ files, isBuilt }, []),
+        await parseCommit({ files, isBuilt }, [], withoutKeys),
         listKinds([]),
       );
     }
@@ -122,7 +124,7 @@ describe('manifests/git', () => {
     it('refuses a name of a file that is longer than any path, since each of its objects carries it', async () => {
       const files = [{ file: `${'a'.repeat(5_000)}.yaml`, text: JSON.stringify(build('ConfigMap')) }];
       assert.match(
-        JSON.stringify(await parseCommit({ files, isBuilt: false }, [])),
+        JSON.stringify(await parseCommit({ files, isBuilt: false }, [], withoutKeys)),
         /its name has more than/,
       );
     });
