@@ -68,10 +68,7 @@ export function listNotes(plan: ExportPlan, isEncrypted: boolean): readonly Expo
     },
     {
       text: 'A new cluster gets this pool from "muster init", and cannot change its driver or options. Give it the same in the preseed:',
-      about: name(
-        ours.storagePools,
-        ({ metadata, spec }) => metadata.name === 'local' && spec.driver !== 'dir',
-      ),
+      about: name(ours.storagePools, ({ metadata }) => metadata.name === 'local'),
     },
     {
       text: 'A new cluster has these default objects, which no manifest can remove. Delete them there:',
