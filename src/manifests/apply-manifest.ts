@@ -9,6 +9,7 @@ import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { describePendingDeletion } from './describe-pending-deletion.ts';
 import { findDrift, type Drift } from './git/find-drift.ts';
+import { sourceOf } from './prune-objects.ts';
 
 export const manifestFieldManager = directoryManager;
 
@@ -88,6 +89,12 @@ async function apply(
 }
 
 function isSown(desired: KubernetesObject, live: KubernetesObject): boolean {
+  const [digest, wanted] = [live, desired].map(
+    ({ metadata }) => metadata.annotations?.[seedManifestDigestAnnotation],
+  );
+  // Another source has created the object or taken it over. Applying it again would bring back what was removed.
+  const isTakenOver = sourceOf(live) !== undefined && sourceOf(live) !== sourceOf(desired);
+  if (isTakenOver) return digest === undefined || digest === wanted;
   return [seedManifestDigestAnnotation, manifestAnnotation].every(
     (key) => live.metadata.annotations?.[key] === desired.metadata.annotations?.[key],
   );

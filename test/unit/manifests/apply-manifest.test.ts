@@ -93,6 +93,20 @@ describe('manifests/apply-manifest', () => {
     assert.deepEqual(clusterApi.stored?.data, { x: '2' });
   });
 
+  it('does not apply a seed manifest again to an object that another source has taken over', async () => {
+    const clusterApi = new OneObjectApi();
+    const seed = target({ x: '1' }, { policy: 'seed' });
+    await apply(clusterApi, seed, signal);
+    const { metadata } = clusterApi.stored ?? assert.fail();
+    const origin = { 'muster.dev/manifest': 'git:blue:site/a.yaml' };
+    // The first was taken over, and the second was created by the other source.
+    for (const annotations of [{ ...metadata.annotations, ...origin }, origin]) {
+      clusterApi.stored = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { ...metadata, annotations } };
+      assert.equal(await apply(clusterApi, seed, signal), 'unchanged');
+    }
+    assert.equal(clusterApi.applies, 1);
+  });
+
   it('does not recreate an object of a seed manifest that a user has deleted', async () => {
     const clusterApi = new OneObjectApi();
     const seed = target({ x: '1' }, { policy: 'seed', isKnown: true });
