@@ -28,9 +28,11 @@ jobs:
           export KUBECONFIG="$RUNNER_TEMP/plan.kubeconfig"
           trap 'rm -f "$KUBECONFIG"' EXIT
           (umask 077 && printf '%s\n' "$PLAN_KUBECONFIG" >"$KUBECONFIG")
-          if [ -f "$DIRECTORY/kustomization.yaml" ]; then
+          if [ -f "$DIRECTORY/kustomization.yaml" ] || [ -f "$DIRECTORY/kustomization.yml" ]; then
             kubectl kustomize "$DIRECTORY" >"$RUNNER_TEMP/built.yaml"
-            DIRECTORY="$RUNNER_TEMP/built.yaml"
+            # Only on standard input may the MAC of an encrypted Secret differ, as it does after kustomize.
+            exec <"$RUNNER_TEMP/built.yaml"
+            DIRECTORY=-
           fi
           muster plan -n "$NAMESPACE" --repository "$REPOSITORY" -f "$DIRECTORY" \
             --allow "$ALLOW" -o markdown >"$RUNNER_TEMP/plan.md"

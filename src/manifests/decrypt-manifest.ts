@@ -52,7 +52,9 @@ export async function decryptManifest(
           file: first.file,
           problem: 'a MAC does not match, as is expected only after kustomize',
         });
-      group.forEach((document, index) => plain.set(document, documents[index]));
+      for (const [index, document] of group.entries())
+        // SOPS gives an empty document, such as one after a final "---", a block too.
+        if (!isEncrypted(document) || document.entries.size > 1) plain.set(document, documents[index]);
     } catch (error) {
       if (!(error instanceof DocumentError)) throw error;
       problems.push(nameObject(group, error.remark));

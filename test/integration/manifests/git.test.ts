@@ -240,20 +240,23 @@ describe('daemon: a Git repository', function () {
     };
 
     await using forge = await WebhookServer.start();
-    const steps = await runPlanWorkflow(
-      { '@all.yaml': buildConfigMap('a', '2'), 's.yaml': encrypted },
-      {
-        PLAN_KUBECONFIG: JSON.stringify(kubeconfig),
-        NAMESPACE: namespace,
-        REPOSITORY: 'main',
-        ALLOW: 'disruption',
-        GITHUB_API_URL: forge.url,
-      },
+    const files = { '@all.yaml': buildConfigMap('a', '2'), 's.yaml': encrypted };
+    const variables = {
+      PLAN_KUBECONFIG: JSON.stringify(kubeconfig),
+      NAMESPACE: namespace,
+      REPOSITORY: 'main',
+      ALLOW: 'disruption',
+      GITHUB_API_URL: forge.url,
+    };
+    const steps = await runPlanWorkflow(files, variables);
+    const built = await runPlanWorkflow(
+      { ...files, 'kustomization.yaml': { resources: ['s.yaml'] } },
+      variables,
     );
     assert.deepEqual(
-      steps.map(({ code }) => code),
-      [5, 0],
-      JSON.stringify(steps),
+      [...steps, ...built].map(({ code }) => code),
+      [5, 0, 5, 0],
+      JSON.stringify([steps, built]),
     );
     assert.match(
       asText(valueAt(JSON.parse(forge.received[0]?.body ?? ''), ['body'])),

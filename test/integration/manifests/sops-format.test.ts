@@ -102,6 +102,7 @@ describe('manifests: files that the real sops has written', function () {
       [await encryptWithSops(secret, key, ['--encrypted-regex', '^password$']), secret],
       [await encryptWithSops(JSON.stringify(load(secret)), key, onlySecretData, 'a.json'), secret],
       [await encryptWithSops(list, key), secret],
+      [await encryptWithSops(`${secret}---\n# Nothing\n`, key), secret],
       [`${encrypted}---\n${await encryptWithSops(varied, key)}`, `${secret}---\n${varied}`],
     ] as const;
     for (const [text, plain] of cases) {

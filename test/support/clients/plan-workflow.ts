@@ -26,7 +26,12 @@ export async function runPlanWorkflow(
   await mkdir(checkout);
   for (const [name, object] of Object.entries(files))
     await writeFile(path.join(checkout, name), JSON.stringify(object));
-  const env = { ...variables, PATH: process.env['PATH'], RUNNER_TEMP: temporary, DIRECTORY: checkout };
+  const env = {
+    ...variables,
+    PATH: `${path.join(root, 'build/bin')}:${process.env['PATH'] ?? ''}`,
+    RUNNER_TEMP: temporary,
+    DIRECTORY: checkout,
+  };
   const muster = `muster() { ${musterProgram().join(' ')} "$@"; }`;
   const results = [];
   for (const script of jobs.plan.steps.flatMap(({ run }) => run ?? [])) {
