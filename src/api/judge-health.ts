@@ -1,4 +1,6 @@
 import { valueAt } from '../base/json-object.ts';
+import { customResourceDefinitions } from './builtin.ts';
+import { healthyCondition } from './cluster/git.ts';
 import { clockCondition, degradedCondition, type ObjectWithConditions } from './conditions.ts';
 import { failoverCondition } from './link/failover.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
@@ -17,6 +19,7 @@ const advisories = [degradedCondition, clockCondition, 'DiskPressure', 'Strays']
 const requested: Readonly<Record<string, readonly string[]>> = {
   Cluster: ['ACMECertificateIssued'],
   ClusterLink: [failoverCondition],
+  GitRepository: [healthyCondition],
   Image: ['Replicated'],
   Network: ['Peered'],
   Profile: ['Resolved'],
@@ -31,11 +34,13 @@ export function judgeHealth(object: KubernetesObject, nowMs: number): HealthProb
   if (object.metadata.deletionTimestamp !== undefined) return progressing('it is being deleted');
   if (!isObserved(object)) return progressing('its controller has not reported on this spec yet');
   const kind = object.apiVersion === musterApiVersion ? object.kind : '';
-  const conditions = listConditions(object).filter((one) => !isAdvisory(kind, one));
+  const conditions = listConditions(object).filter((one) => !isAdvisory(object, kind, one));
   const { tone, word, reason } = summarizeStatus(withConditions(object, conditions), nowMs);
   const message = [reason, word].find((text) => text !== undefined && text !== '') ?? 'it is not ready';
   if (tone === 'bad' || tone === 'warn') return { reason: 'Failed', message };
   if (tone === 'busy') return progressing(message);
+  const refusal = conditions.find((one) => isRefusal(object, one));
+  if (refusal !== undefined) return { reason: 'Failed', message: refusal.message };
   const pending = conditions.find(({ type, status }) => type === 'Reconciling' && status === 'True');
   if (pending !== undefined) return progressing(pending.message);
   const unmet = conditions.find(({ type, status }) => requested[kind]?.includes(type) && status !== 'True');
@@ -59,13 +64,24 @@ function isObserved(object: KubernetesObject): boolean {
   return typeof observed !== 'number' || observed === (object.metadata.generation ?? observed);
 }
 
-function isAdvisory(kind: string, { type, reason, status }: Condition): boolean {
+/** Whether the condition says that the spec is not carried out, although `Ready` is true or absent. */
+function isRefusal({ apiVersion, kind }: KubernetesObject, { type, reason, status }: Condition): boolean {
+  if (apiVersion === customResourceDefinitions.apiVersion)
+    return type === 'NamesAccepted' && status === 'False';
+  // Such an instance keeps running with its previous pool, values or configuration.
+  const isInstance = apiVersion === musterApiVersion && kind === 'Instance';
+  return isInstance && type === 'Prepared' && status === 'True' && reason !== 'Prepared';
+}
+
+function isAdvisory(object: KubernetesObject, kind: string, { type, reason, status }: Condition): boolean {
   if (kind !== '' && advisories.includes(type)) return true;
   if (kind === 'Network' && reason === 'NoPeers') return true;
   if (type !== 'Reconciling' && (type !== 'Ready' || status !== 'False')) return false;
   // A volume is created for its first instance, which a dependent repository may bring. Regular runs are no change.
   if (kind === 'StorageVolume') return reason === 'Unused';
-  return kind === 'Replicator' && reason === 'Running';
+  return (
+    kind === 'Replicator' && reason === 'Running' && valueAt(object, ['status', 'copiedAt']) !== undefined
+  );
 }
 
 function withConditions(object: ObjectWithConditions, conditions: Condition[]): ObjectWithConditions {

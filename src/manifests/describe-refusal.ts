@@ -12,5 +12,5 @@ export function explainRefusal(object: KubernetesObject, error: unknown): string
   if (object.kind !== 'Secret' || !isApiError(error, 'Invalid', 'BadRequest', 'InternalError'))
     return describeError(error);
   const fields = (error.status.details?.causes ?? []).map(({ field }) => field).join(', ');
-  return `it is invalid${fields && ` in ${fields}`}; "kubectl apply --dry-run=server" shows why`;
+  return `it is invalid${fields && ` in ${fields}`}; with its plain text, "kubectl apply --dry-run=server" shows why`;
 }

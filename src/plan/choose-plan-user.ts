@@ -43,11 +43,13 @@ export async function choosePlanUser(
   if (repository === undefined)
     throw apiError('NotFound', `GitRepository "${name}" not found in namespace ${namespace}`);
   const { serviceAccountName: account, decryptionSecretName: keyName } = repository.spec;
-  if (view.get(serviceAccounts, { namespace, name: account }) === undefined)
+  if (view.get(serviceAccounts, { namespace, name: account }) === undefined) {
+    if (may('get')) return asCaller;
     throw apiError(
       'BadRequest',
       `ServiceAccount "${account}" of GitRepository "${name}" does not exist; create it`,
     );
+  }
   const ownerRights = [
     { verb: 'create', resource: serviceAccounts.plural, subresource: 'token', name: account },
     ...(keyName === undefined ? [] : [{ verb: 'get', resource: secrets.plural, name: keyName }]),

@@ -339,7 +339,7 @@ describe('the web page: forms and YAML', function () {
       await visit.open('storage?ns=muster-system');
       await visit.see(visit.row('local'), /GiB.*n1/);
       await visit.choose('local', 'Delete');
-      await visit.see(visit.find('dialog'), /1 storage volume: default\/data.*instances?: .*default\/web/s);
+      await visit.see(visit.find('dialog'), /instances?: .*default\/web.*1 storage volume: default\/data/s);
       await visit.press('Cancel');
     },
   );

@@ -17,9 +17,9 @@ export function formatManifest(object: object): string {
   return dump(object, { noRefs: true, lineWidth: -1, scalarStyleRules });
 }
 
-/** kubectl reads more texts as numbers than any version of YAML does, such as `0X1B` and `1e1_`. */
+/** kubectl reads more texts as numbers than any version of YAML does, such as `0X1B` and `1e1_`. sops reads `2024-1-2` as a date. */
 function quoteForKubectl(layout: ScalarLayout): void {
   const { tag, value } = layout.node;
-  if (tag.endsWith('str') && typeof readAsKubectl(value) === 'number')
+  if (tag.endsWith('str') && (typeof readAsKubectl(value) === 'number' || /^\d{4}-\d\d?-\d/.test(value)))
     layout.style = SCALAR_STYLE.SINGLE_QUOTED;
 }

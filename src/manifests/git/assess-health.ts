@@ -55,6 +55,10 @@ export async function assessHealth(
     });
   }
   const [first] = unhealthy;
+  if (first === undefined && deps.clock.monotonicMs() < (state.settlesAtMs ?? -Infinity)) {
+    const message = 'instances have yet to report on a changed Secret, ConfigMap or Profile';
+    return { healthy: { status: 'False', reason: progressingReason, message } };
+  }
   if (first === undefined)
     return {
       healthy: { status: 'True', reason: 'Healthy', message: 'every object has reached its desired state' },

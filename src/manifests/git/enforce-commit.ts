@@ -30,6 +30,9 @@ interface GuardedDeps extends EnforceDeps {
   readonly guard: ErasureGuard;
 }
 
+// A change of these affects instances without changing their generation, so no status shows that it has been seen.
+const inputKinds = ['ConfigMap', 'Profile', 'Secret'];
+const settlingMs = 3_000;
 const maxNamed = 5;
 // The number of Warnings is limited, to leave enough of the repository's Event budget for the commit's own Event.
 const maxWarnings = 10;
@@ -66,6 +69,8 @@ async function applyAndPrune(
   const found = (drift: Drift, about: KubernetesObject): void => {
     if (!isApplied) done[drift.fields === undefined ? 'created' : 'changed'].push(drift.object);
     else if (!isDryRun) state.healedAtMs = deps.clock.monotonicMs();
+    if (!isApplied && drift.fields !== undefined && inputKinds.includes(about.kind))
+      state.settlesAtMs = deps.clock.monotonicMs() + settlingMs;
     if (!isDryRun) state.fights.noteWrite(formatRef(refOf(about)), drift, about);
     reportObject(deps, state, kept, { drift, about });
   };

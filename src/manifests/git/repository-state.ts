@@ -69,6 +69,8 @@ export interface RepositoryState {
   withheld: ReadonlyMap<string, WithheldErasure>;
   refusal?: CommitRejection | undefined;
   healedAtMs?: number;
+  /** Until then, instances may not have reported on a Secret, ConfigMap or Profile that the commit has changed. */
+  settlesAtMs?: number;
   /** The number of consecutive failures. */
   readonly failures: { fetches: number; passes: number };
 }

@@ -69,8 +69,10 @@ export async function syncRepository(
   const { isTroubled, ...report } = await work(deps, state, signal);
   const stalledMs = await writeReport(deps, state.repository, withFights(report, state), signal);
   state.failures.passes = isTroubled ? state.failures.passes + 1 : 0;
+  const { settlesAtMs = -Infinity } = state;
   const waits = [
     stalledMs,
+    settlesAtMs > beganAtMs ? Math.max(1, settlesAtMs - clock.monotonicMs()) : undefined,
     state.fights.findRecheckMs(beganAtMs),
     isTroubled ? backoffMs(backoff, state.failures.passes, random) : undefined,
     state.refusal && Math.max(backoff.initialMs, state.refusal.retryAtMs - clock.monotonicMs()),

@@ -17,7 +17,7 @@ const longestKey = 1_024;
 const fewestDistinct = 8;
 const longestSequence = 9;
 // A key of random hex or base64 matches one of these less than once in a million.
-const repetition = /(.{10}).*\1|(.)\2{9}/;
+const repetition = /(.{8}).*\1|(.)\2{9}/;
 const words = /[a-z_.-]{24}|[A-Z_.-]{24}/;
 
 /** Returns why the text cannot serve as a pre-shared key, without quoting it, or undefined. Completes "the key …". */

@@ -22,10 +22,25 @@ function build(
 }
 
 const running = { state: 'Running' };
+const copied = { copiedAt: '2027-01-01T00:00:00Z' };
 const own = 'example.org/v1';
 
 describe('api: the health of an object', () => {
   const cases = [
+    ['a first run', build('Replicator', ['Ready False Running']), 'Progressing'],
+    [
+      'a disk in its former pool',
+      build('Instance', ['Ready True', 'Prepared True MoveNeeded'], running),
+      'Failed',
+    ],
+    ['a missing key', build('Instance', ['Ready True', 'Prepared True KeyNotFound'], running), 'Failed'],
+    ['a prepared instance', build('Instance', ['Ready True', 'Prepared True Prepared'], running), undefined],
+    [
+      'a CRD whose names are taken',
+      build('CustomResourceDefinition', ['NamesAccepted False'], {}, 'apiextensions.k8s.io/v1'),
+      'Failed',
+    ],
+    ['a suspended repository', build('GitRepository', ['Ready True', 'Healthy Unknown']), 'Progressing'],
     ['a kind without a status', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } }, undefined],
     ['a running instance', build('Instance', ['Ready True'], running), undefined],
     ['a stopped instance', build('Instance', ['Ready True'], { state: 'Stopped' }), undefined],
@@ -48,8 +63,12 @@ describe('api: the health of an object', () => {
       build('StorageVolume', ['Ready False Unused', 'Reconciling True Unused']),
       undefined,
     ],
-    ['a regular run', build('Replicator', ['Ready False Running', 'Reconciling True Running']), undefined],
-    ['a run that lags', build('Replicator', ['Ready False Running', 'Fresh False']), 'Failed'],
+    [
+      'a regular run',
+      build('Replicator', ['Ready False Running', 'Reconciling True Running'], copied),
+      undefined,
+    ],
+    ['a run that lags', build('Replicator', ['Ready False Running', 'Fresh False'], copied), 'Failed'],
     ['a link without a status', build('ClusterLink', [], { observedGeneration: undefined }), 'Progressing'],
     [
       'a failover that is not armed',
