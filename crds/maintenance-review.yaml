@@ -198,7 +198,8 @@ spec:
                 obstacles:
                   description: >-
                     What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves
-                    down or on the member, unless their evacuation mode asks for that.
+                    down or on the member, unless their evacuation mode asks for that. For Rebalance, the violated placement groups
+                    that the moves do not repair.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:

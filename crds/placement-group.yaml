@@ -48,12 +48,17 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Satisfied
+          type: string
+          description: Whether its instances are where the policy and the rigor allow.
+          jsonPath: .status.conditions[?(@.type=="Satisfied")].status
       schema:
         openAPIV3Schema:
           x-muster-removal: { holds: nothing }
           description: >-
             A policy for distributing related instances over the members. Instances refer to the group in
-            spec.placement.placementGroup. It applies when an instance is placed; changing it moves nothing.
+            spec.placement.placementGroup. It applies when an instance is placed. Changing it moves nothing, unless
+            spec.autoRepair or the Cluster's rebalancing is on; the condition Satisfied reports a violation.
           type: object
           required: [spec]
           properties:
@@ -64,12 +69,15 @@ spec:
               description: Always PlacementGroup.
               type: string
             metadata:
-              description: Instances in the same namespace refer to the image by this name.
+              description: Instances in the same namespace refer to the group by this name.
               type: object
             spec:
               description: The placement policy.
               type: object
               required: [policy, rigor]
+              x-kubernetes-validations:
+                - rule: "!has(self.autoRepair) || !self.autoRepair || self.rigor == 'strict'"
+                  message: autoRepair needs the rigor strict, because a permissive group is never violated
               properties:
                 policy:
                   description: >-
@@ -89,6 +97,11 @@ spec:
                     also prefers to spread over the other.
                   type: string
                   enum: [member, failureDomain]
+                autoRepair:
+                  description: >-
+                    Whether instances move when a strict group is violated: one at a time, and within their disruption budgets.
+                    A move restarts an instance, unless it is live. Default: false.
+                  type: boolean
                 description:
                   description: A free-form description.
                   type: string
@@ -133,7 +146,10 @@ spec:
                         type: integer
                         format: int32
                 conditions:
-                  description: InUse is True while an instance or a profile refers to the group; deletion waits until then.
+                  description: >-
+                    Satisfied is False while the placed instances of a strict group break its policy. The reason is Violated if no
+                    repair is asked for, and otherwise Progressing, RepairWaiting or CannotRepair. InUse is True while an instance
+                    refers to the group; deletion waits until then.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -39,7 +39,7 @@ export interface StatusSummary {
 }
 
 /** Conditions besides `Ready` that indicate a working object which needs attention. */
-const warnings = ['Healthy', 'Fresh', 'Compliant', 'Restorable', 'Survivable'];
+const warnings = ['Healthy', 'Fresh', 'Compliant', 'Restorable', 'Satisfied', 'Survivable'];
 
 /** The conditions of a Member that need attention, with the status that says so. */
 const memberWarnings: Readonly<Record<string, Condition['status']>> = {

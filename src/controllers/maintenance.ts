@@ -1,7 +1,9 @@
 import { isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import { instances as resource } from '../api/generated/resources.ts';
-import { keyOf } from '../api/resource.ts';
+import { findViolationStart, isRepairWanted } from '../api/placement/group-repair.ts';
+import { keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { PassReservations, type InstancePlanEntry } from '../reconcilers/maintenance/plan.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
 import {
@@ -10,6 +12,7 @@ import {
   type RebalanceDeps,
 } from '../reconcilers/maintenance/rebalance.ts';
 import { planEvacuationCleanup } from '../reconcilers/maintenance/return.ts';
+import { planGroupRepair } from '../reconcilers/placementgroup/plan-repair.ts';
 import { debouncedKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
@@ -28,11 +31,12 @@ const lookEveryMs = 10_000;
 const writesMax = 32;
 
 /**
- * Starts every disruption that no user requested for a specific instance: evacuation, restore and rebalancing. It has one
- * worker, and decides nothing until the cache shows its last writes, so that no disruption budget is spent twice.
+ * Starts every disruption that no user requested for a specific instance: evacuation, restore, rebalancing and the repair
+ * of placement groups. It has one worker, and decides nothing until the cache shows its last writes, so that no disruption
+ * budget is spent twice.
  */
 export function createMaintenanceController(clusterView: ClusterView, tools: ControllerTools): Controller {
-  const { clusters, disruptionBudgets, instances, members } = clusterView.informers;
+  const { clusters, disruptionBudgets, instances, members, placementGroups } = clusterView.informers;
   const { clock } = tools;
   const view = gatherMaintenanceInputs(clusterView, clock);
   const ownWrites = trackUncachedWrites();
@@ -47,12 +51,28 @@ export function createMaintenanceController(clusterView: ClusterView, tools: Con
   }
 
   function planBalance(): readonly Write[] {
+    const round = new PassReservations(view);
+    const repairs = placementGroups
+      .list()
+      .filter((group) => isViolated(group) && isRepairWanted(group, view.rebalancing().enabled))
+      .flatMap((group) => planGroupRepair(group, view, round)?.entries ?? []);
+    return [...repairs.filter(({ stage }) => stage === 'due'), ...planLoads(round)];
+  }
+
+  function isRepairing(instance: Instance): boolean {
+    const name = instance.spec.placement?.placementGroup;
+    return name !== undefined && isViolated(placementGroups.get(keyInNamespaceOf(instance, name)));
+  }
+
+  function planLoads(round: PassReservations): readonly Write[] {
     const { enabled, holdSeconds } = view.rebalancing();
-    // Wait while moves are about to change the loads. A tenant's moves do not count: an endless one would block rebalancing.
-    const isMoving = ['Evacuation', 'Restore', 'Rebalance'].some(
-      (reason) => clusterView.indexes.movingByReason.of(reason).length > 0,
+    // Wait while moves are about to change the loads. A tenant's moves and repairs do not count: endless ones would block rebalancing.
+    const isMoving = ['Evacuation', 'Restore', 'Rebalance'].some((reason) =>
+      clusterView.indexes.movingByReason
+        .of(reason)
+        .some((one) => reason !== 'Rebalance' || !isRepairing(one)),
     );
-    const entries = enabled && !isMoving ? planRebalance(view) : [];
+    const entries = enabled && !isMoving ? planRebalance(view, round) : [];
     const { isDue, sinceMs } = evaluateRebalanceDelay(
       unbalancedSinceMs,
       entries.length > 0,
@@ -97,6 +117,12 @@ export function createMaintenanceController(clusterView: ClusterView, tools: Con
     ),
     debouncedKeys(disruptionBudgets, () => true, evacuations, window),
     debouncedKeys(clusters, hasSpecChanged, () => ['balance'], window),
+    debouncedKeys(
+      placementGroups,
+      ({ after }) => isViolated(after),
+      () => ['balance'],
+      window,
+    ),
     periodicKeys(() => ['evacuations', 'balance'], lookEveryMs, clock),
   );
   return createKeyedController(tools, {
@@ -123,6 +149,10 @@ function planEvacuations({ indexes }: ClusterView, view: RebalanceDeps): readonl
     .toSorted((a, b) => Number(a.spec.evacuated === true) - Number(b.spec.evacuated === true))
     .flatMap((member) => planMember(member, view, round));
   return [...releases, ...entries.filter((entry) => hasChange(entry) && !released.has(entry.instance))];
+}
+
+function isViolated(group: PlacementGroup | undefined): boolean {
+  return group !== undefined && findViolationStart(group) !== undefined;
 }
 
 function hasChange({ change }: Write): boolean {

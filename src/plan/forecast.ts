@@ -11,6 +11,7 @@ import { listDependentInstances } from './effects/followers.ts';
 import { forecastNamespaceNameReuse } from './effects/former-namespaces.ts';
 import { forecastForwardEffects } from './effects/forwards.ts';
 import { forecastHostAgentActions } from './effects/hosts.ts';
+import { forecastGroupViolations } from './effects/placement-groups.ts';
 import { forecastProtectionLoss, mayWeakenHealing } from './effects/protection.ts';
 import type { SendAsController } from './effects/refused-replicas.ts';
 import { forecastLiftedLimits, forecastRemovals } from './effects/removals.ts';
@@ -53,6 +54,7 @@ export async function forecastAll(
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
   await controllers.placeWaiting();
+  controllers.followRepairs(forecastGroupViolations(scenario));
   forecastTrashEvictions(scenario);
   await controllers.followSurvival();
   forecastBlockedStarts(scenario);
@@ -85,9 +87,18 @@ export async function forecastDisruptions(
   if (mayMove) {
     using controllers = new ControllerForecast(scenario, clock);
     await controllers.followMoves();
-  }
+    controllers.followRepairs(forecastGroupViolations(scenario));
+  } else forecastGroups(scenario, clock);
   forecastBlockedStarts(scenario);
   forecastForwardEffects(scenario, outages);
+}
+
+/** Records only violations of placement groups, and their repairs. */
+export function forecastGroups(scenario: Scenario, clock: Clock): void {
+  const repaired = forecastGroupViolations(scenario);
+  if (repaired.length === 0) return;
+  using controllers = new ControllerForecast(scenario, clock);
+  controllers.followRepairs(repaired);
 }
 
 /** Records only what puts data at risk. */

@@ -11,7 +11,7 @@ import { encodeJson } from '../apiserver/schema/encode-json.ts';
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { asText, valueAt, type JsonObject } from '../base/json-object.ts';
 import { formatTruncatedNames } from '../reconcilers/in-use.ts';
-import { forecastDisruptions, forecastRisks } from './forecast.ts';
+import { forecastDisruptions, forecastGroups, forecastRisks } from './forecast.ts';
 import { OverlayStore } from './overlay-store.ts';
 import { Sandbox } from './sandbox.ts';
 import { Scenario, type AffectedObject } from './scenario.ts';
@@ -41,8 +41,12 @@ export async function listWarnings(
   const store = sandbox?.store ?? new OverlayStore(deps.store);
   store.write([{ kind: 'put', key, value: Buffer.from(encodeJson(object)) }]);
   const scenario = new Scenario(store, deps.clock.now());
-  if (isIdle(write)) forecastRisks(scenario, deps.clock);
-  else await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
+  if (isIdle(write)) {
+    forecastRisks(scenario, deps.clock);
+    // Placement keeps the group's policy, unless the instance names its member.
+    if (valueAt(object, ['spec', 'placement', 'member']) !== undefined) forecastGroups(scenario, deps.clock);
+  } else
+    await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
   const lines = warnedTypes.flatMap((type) =>
     scenario.listAffected().flatMap((affected) => {
       const effect = affected.effects.find((one) => one.type === type);
@@ -96,7 +100,7 @@ function mayDisrupt({ stored, object }: PendingWrite): boolean {
   if (stored === undefined) return true;
   const differs = (field: string): boolean =>
     !isDeepStrictEqual(valueAt(stored, ['spec', field]), valueAt(object, ['spec', field]));
-  if (isUnplaced(stored) && isUnplaced(object)) return differs('devices') || differs('profiles');
+  if (isUnplaced(stored) && isUnplaced(object)) return ['devices', 'placement', 'profiles'].some(differs);
   return !isDeepStrictEqual(readRequest(stored), readRequest(object));
 }
 

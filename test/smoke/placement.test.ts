@@ -116,6 +116,26 @@ describe('smoke: instance placement', function () {
     });
   });
 
+  it('reports a violated group, and repairs it on request or by itself', async () => {
+    const waitFor = (what: string) =>
+      cluster().kubectl(['wait', `--for=condition=${what}`, 'placementgroup/pair', '--timeout=60s']);
+    const countMembers = async () =>
+      (await cluster().get(placementGroups, 'pair')).status?.memberCounts?.length;
+    await cluster().apply(buildGroup('pair', { policy: 'compact', rigor: 'strict' }));
+    const spec = { running: false, placement: { placementGroup: 'pair' } };
+    await cluster().apply(buildList(['pair-0', 'pair-1'].map((name) => buildInstance(name, spec))));
+    await cluster().kubectl(['wait', '--for=condition=Ready', 'instance/pair-0', 'instance/pair-1']);
+    await patch('placementgroup/pair', { policy: 'spread' });
+    await waitFor('Satisfied=False');
+    assert.match(await muster('cluster balance'), /default\/pair-1 +Move +n\d +repairs placement group pair/);
+    assert.equal(await countMembers(), 1);
+    await muster('cluster balance --repair');
+    assert.equal(await countMembers(), 2);
+    await patch('placementgroup/pair', { policy: 'compact', autoRepair: true });
+    await waitFor('Satisfied');
+    assert.equal(await countMembers(), 1);
+  });
+
   it('refuses a placement group without a rule, and does not resolve a group of another namespace', async () => {
     const group = buildGroup('theirs', { policy: 'spread', rigor: 'strict' });
     await assert.rejects(cluster().apply({ ...group, spec: { policy: 'spread' } }), /spec.rigor: Required/);

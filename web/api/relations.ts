@@ -90,6 +90,7 @@ const watchedForProblems: readonly AnyResource[] = [
   kinds.replicators,
   kinds.backupSchedules,
   kinds.images,
+  kinds.placementGroups,
   storageVolumes,
   instances,
   kinds.instanceSets,

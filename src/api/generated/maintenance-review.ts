@@ -56,7 +56,7 @@ export interface MaintenanceReviewStatus {
     | undefined;
   loss?: MaintenanceReviewStatusLoss | undefined;
   /**
-   * What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves down or on the member, unless their evacuation mode asks for that.
+   * What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves down or on the member, unless their evacuation mode asks for that. For Rebalance, the violated placement groups that the moves do not repair.
    */
   obstacles?: string[] | undefined;
   /**

@@ -2,7 +2,7 @@
 import type { Condition, ObjectMeta } from '../meta.ts';
 
 /**
- * A policy for distributing related instances over the members. Instances refer to the group in spec.placement.placementGroup. It applies when an instance is placed; changing it moves nothing.
+ * A policy for distributing related instances over the members. Instances refer to the group in spec.placement.placementGroup. It applies when an instance is placed. Changing it moves nothing, unless spec.autoRepair or the Cluster's rebalancing is on; the condition Satisfied reports a violation.
  */
 export interface PlacementGroup {
   apiVersion: string;
@@ -28,6 +28,10 @@ export interface PlacementGroupSpec {
    */
   scope?: ('member' | 'failureDomain') | undefined;
   /**
+   * Whether instances move when a strict group is violated: one at a time, and within their disruption budgets. A move restarts an instance, unless it is live. Default: false.
+   */
+  autoRepair?: boolean | undefined;
+  /**
    * A free-form description.
    */
   description?: string | undefined;
@@ -49,7 +53,7 @@ export interface PlacementGroupStatus {
    */
   memberCounts?: PlacementGroupStatusMemberCount[] | undefined;
   /**
-   * InUse is True while an instance or a profile refers to the group; deletion waits until then.
+   * Satisfied is False while the placed instances of a strict group break its policy. The reason is Violated if no repair is asked for, and otherwise Progressing, RepairWaiting or CannotRepair. InUse is True while an instance refers to the group; deletion waits until then.
    */
   conditions?: Condition[] | undefined;
 }

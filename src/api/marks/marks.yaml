@@ -565,6 +565,16 @@ rename-to:
   meaning: >-
     The member's new name. Set by `muster cluster rename`.
 
+repair-request:
+  part: annotation
+  setBy: user
+  on: PlacementGroup
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    Asks for a repair, if it equals the `lastTransitionTime` of the false condition `Satisfied`. `muster cluster balance --repair` sets it.
+
 replica-cluster:
   part: annotation
   setBy: user

@@ -20,6 +20,7 @@ import {
   networks,
   notifiers,
   operations,
+  placementGroups,
   profiles,
   replicators,
   restorePoints,
@@ -222,6 +223,7 @@ export const gatedFields: readonly GatedField[] = [
   [7, gitRepositories, 'spec', 'dependsOn'],
   [7, members, 'spec', 'preSharedKeySecret'],
   [7, clusterLinks, 'spec', 'preSharedKeySecret'],
+  [7, placementGroups, 'spec', 'autoRepair'],
 ];
 
 const noveltiesByPlural = Map.groupBy(

@@ -1,4 +1,4 @@
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { isTrue } from '../../api/conditions.ts';
 import { isCordoned, readEvacuationRecord, type EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
@@ -93,13 +93,7 @@ export async function restoreMember(
   );
 }
 
-export async function printBalance(connection: ClusterConnection): Promise<void> {
-  const plan = await reviewMaintenance(connection, { action: 'Rebalance' });
-  printPlan(plan);
-  console.error(findCondition(plan, readyCondition)?.message);
-}
-
-function printPlan({ instances: entries = [] }: MaintenanceReviewStatus): void {
+export function printPlan({ instances: entries = [] }: MaintenanceReviewStatus): void {
   const rows = entries.map(({ name, action, to = '', message = '' }) => [name, action, to, message]);
   if (rows.length === 0) console.error('No instance needs to move.');
   else console.log(formatTable(['INSTANCE', 'ACTION', 'TO', 'NOTE'], rows));

@@ -14,6 +14,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { mayHaveUnreportedStrays, straysCondition } from '../../api/healing/strays.ts';
 import type { Network } from '../../api/generated/network.ts';
+import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
@@ -32,6 +33,7 @@ import { evaluateEncryption } from './evaluate-encryption.ts';
 import { evaluateManifests, evaluateOverruled } from './evaluate-manifests.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
+import { evaluatePlacementGroups } from './evaluate-placement-groups.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import {
   evaluateBackups,
@@ -43,6 +45,7 @@ import type { InstanceSet } from '../../api/generated/instance-set.ts';
 
 export interface ClusterFacts {
   readonly sets?: readonly InstanceSet[];
+  readonly placementGroups?: readonly PlacementGroup[];
   /** The member that responded has no quorum, so all objects may be stale. */
   readonly lacksQuorum?: boolean;
   readonly cluster: Cluster | undefined;
@@ -89,6 +92,7 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
       ? []
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
     ...[...reading.instances, ...(reading.sets ?? [])].flatMap(evaluateSurvivable),
+    ...evaluatePlacementGroups(reading.placementGroups ?? []),
     ...evaluateTrash(reading.cluster),
     ...evaluateFeatureLevelHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),

@@ -14,6 +14,7 @@ import {
   instances,
   members,
   networks,
+  placementGroups,
   replicators,
   storagePools,
   storageVolumes,
@@ -55,6 +56,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   ]);
   const volumes = await clusterApi.list(storageVolumes, anyState, signal).catch(() => undefined);
   const sets = await clusterApi.list(instanceSets, anyState, signal).catch(() => undefined);
+  const groups = await clusterApi.list(placementGroups, anyState, signal).catch(() => undefined);
   // A volume without a member is not a problem: it is only waiting for its first instance.
   const troubled = (volumes?.items ?? []).filter(
     (one) =>
@@ -74,6 +76,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     members: foundMembers.items,
     instances: foundInstances.items,
     sets: sets?.items ?? [],
+    placementGroups: groups?.items ?? [],
     networks: nets.items,
     ceph: cephs?.items[0],
     cephDisks: disks?.items ?? [],

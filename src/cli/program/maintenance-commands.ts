@@ -50,8 +50,13 @@ export function addMaintenanceCommands(cluster: Command): void {
     );
   cluster
     .command('balance')
-    .description('show what the next round of rebalancing would move')
-    .action(lazyClusterAction(async () => (await load()).printBalance));
+    .description(
+      'show the moves that repair placement groups, and then those of the next round of rebalancing',
+    )
+    .option('--repair', 'carry out the moves that repair placement groups, and wait for them')
+    .action(
+      lazyClusterAction(async () => (await import('../cluster/balance.ts')).balanceCluster, maxTimeoutMs),
+    );
 }
 
 function addSharedFlags(command: Command): Command {

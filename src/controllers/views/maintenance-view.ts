@@ -1,4 +1,5 @@
 import { bootSettings, rebalancingSettings } from '../../api/defaults.ts';
+import { placementGroups } from '../../api/generated/resources.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   type StartBlocker,
@@ -55,6 +56,8 @@ export function gatherMaintenanceInputs(clusterView: ClusterView, clock: Clock):
     listShared: (instance) => listSharedVolumes(informers, instance, references.devicesOf(instance)),
     movesLive: (instance) => references.expand(instance).migration?.stateful === true,
     allocatableOf: ({ metadata }) => ledger.getHost(metadata.name) ?? { cpus: 0, memoryBytes: 0 },
+    listGroups: () => informers.placementGroups.list(),
+    instancesOfGroup: ({ metadata }) => references.instancesOf(placementGroups, metadata),
     nowMs: () => clock.now(),
   };
 }

@@ -1,6 +1,7 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
+import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { clusters, images, instances, members } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Move } from '../../api/placement/move.ts';
@@ -26,6 +27,7 @@ import { planRebalance } from '../../reconcilers/maintenance/rebalance.ts';
 import { startMove } from '../../reconcilers/move/begin.ts';
 import { findTarget } from '../../reconcilers/move/obstacles.ts';
 import { sortPendingInstances } from '../../reconcilers/placement/waiting-order.ts';
+import { planGroupRepair } from '../../reconcilers/placementgroup/plan-repair.ts';
 import type { Scenario } from '../scenario.ts';
 import { StoredInformer } from '../stored-informer.ts';
 import { forecastHealingChanges } from './protection.ts';
@@ -97,6 +99,15 @@ export class ControllerForecast implements Disposable {
     for (const { cause, entries } of [...ofMembers, ...ofCluster])
       for (const entry of entries) this.#noteEntry(entry, cause);
     await this.#followRequestedMoves();
+  }
+
+  /** Records the moves that repair these groups. */
+  followRepairs(groups: readonly PlacementGroup[]): void {
+    const maintenance = gatherMaintenanceInputs(this.#clusterView, this.#clock);
+    const round = new PassReservations(maintenance);
+    for (const group of groups)
+      for (const entry of planGroupRepair(group, maintenance, round)?.entries ?? [])
+        this.#noteEntry(entry, group);
   }
 
   /** Places the new instances, after those that were waiting already. */

@@ -2,6 +2,8 @@ import type { rebalancingSettings } from '../../api/defaults.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Member } from '../../api/generated/member.ts';
+import type { PlacementGroup } from '../../api/generated/placement-group.ts';
+import type { Move } from '../../api/placement/move.ts';
 import { isCordoned } from '../../api/placement/evacuation.ts';
 import { isReady } from '../../api/instance/is-ready.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -27,6 +29,8 @@ export interface RebalanceDeps extends MaintenanceDeps {
   /** Returns the instance's volumes in shared pools. */
   readonly listShared: (instance: Instance) => readonly StorageVolume[];
   readonly allocatableOf: (member: Member) => CpuAndMemory;
+  readonly listGroups: () => readonly PlacementGroup[];
+  readonly instancesOfGroup: (group: PlacementGroup) => readonly Instance[];
 }
 
 interface Load {
@@ -42,12 +46,15 @@ const nominalCopyBytes = 10 * 2 ** 30;
 // Limits the search when nothing can move, because each candidate is checked against all members.
 const looksMax = 200;
 
-/** Plans one round of moves, from the most loaded members first. Each move narrows a difference, so the rounds converge. */
+/**
+ * Plans one round of moves, from the most loaded members first. Each move narrows a difference, so the rounds converge.
+ * The moves that `round` has planned already count as done.
+ */
 export function planRebalance(
   deps: RebalanceDeps,
   round = new PassReservations(deps),
 ): readonly InstancePlanEntry[] {
-  const loads = measureLoads(deps);
+  const loads = measureLoads(deps, round.planned);
   const { maxMoves, minimumGainPercent, thresholdPercent } = deps.rebalancing();
   const lowestPercent = loads.at(-1)?.percent ?? 0;
   const smallest = findSmallest(loads);
@@ -55,6 +62,7 @@ export function planRebalance(
   const candidates = loads
     .filter(({ percent }) => percent - lowestPercent >= thresholdPercent)
     .flatMap((source) => listMovable(source, deps).map((instance) => ({ source, instance })))
+    .filter(({ instance }) => !round.planned.has(keyOf(instance)))
     // Instances that are too small to gain enough anywhere would otherwise use up `looksMax` in every round.
     .filter(({ source, instance }) => {
       const reserved = deps.reservedBy(instance);
@@ -65,17 +73,12 @@ export function planRebalance(
     const target = findTarget(instance, source, loads, deps, round);
     if (target === undefined || round.charge(instance) !== undefined) continue;
     const to = target.name;
-    const move = {
-      to,
-      reason: 'Rebalance',
-      ...(deps.modeOf(instance) === 'migrate' ? { cold: true } : {}),
-    } as const;
     entries.push({
       instance,
       action: 'Move',
       to,
       stage: 'due',
-      change: { move },
+      change: { move: buildRebalanceMove(instance, to, deps) },
       message: describeLoads(source, target),
     });
     if (entries.length === maxMoves) break;
@@ -85,6 +88,10 @@ export function planRebalance(
     target.percent += weigh(deps.reservedBy(instance), target.allocatable);
   }
   return entries;
+}
+
+export function buildRebalanceMove(instance: Instance, to: string, { modeOf }: MaintenanceDeps): Move {
+  return { to, reason: 'Rebalance', ...(modeOf(instance) === 'migrate' ? { cold: true } : {}) };
 }
 
 /** Returns since when a rebalancing plan has existed without interruption, and whether that is long enough to act. */
@@ -111,18 +118,23 @@ function describeLoads(source: Load, target: Load): string {
 }
 
 /** Returns the members' loads, highest first. */
-function measureLoads({
-  listMembers,
-  allocatableOf,
-  instancesOn,
-  reservedBy,
-}: RebalanceDeps): readonly Load[] {
+function measureLoads(
+  { listMembers, allocatableOf, instancesOn, reservedBy }: RebalanceDeps,
+  planned: ReadonlyMap<string, string> = new Map(),
+): readonly Load[] {
+  const byMember = Map.groupBy(
+    listMembers().flatMap(({ metadata }) => instancesOn(metadata.name)),
+    (instance) => planned.get(keyOf(instance)) ?? instance.status?.member,
+  );
   return listMembers()
     .filter((member) => findUnschedulableReason(member) === undefined && !isCordoned(member))
     .map((member) => ({ name: member.metadata.name, allocatable: allocatableOf(member) }))
     .filter(({ allocatable: { cpus, memoryBytes } }) => cpus > 0 && memoryBytes > 0)
     .map(({ name, allocatable }) => {
-      const percent = instancesOn(name).reduce((sum, one) => sum + weigh(reservedBy(one), allocatable), 0);
+      const percent = (byMember.get(name) ?? []).reduce(
+        (sum, one) => sum + weigh(reservedBy(one), allocatable),
+        0,
+      );
       return { name, allocatable, percent };
     })
     .toSorted((a, b) => b.percent - a.percent || compareText(a.name, b.name));
@@ -143,12 +155,9 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
   const restedMs = deps.nowMs() - deps.rebalancing().cooldownSeconds * 1_000;
   return deps
     .instancesOn(name)
-    .filter(
-      ({ spec, status }) =>
-        spec.placement?.member === undefined && spec.frozen !== true && status?.evacuation === undefined,
-    )
+    .filter(({ status }) => status?.evacuation === undefined)
     .filter(({ status }) => status?.lastMove === undefined || Date.parse(status.lastMove.endedAt) <= restedMs)
-    .filter((instance) => isReady(instance) && canMove(instance, deps))
+    .filter((instance) => findRebalanceBlocker(instance, deps) === undefined)
     .map((instance) => ({
       instance,
       worth:
@@ -158,18 +167,21 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
     .map(({ instance }) => instance);
 }
 
-/** A VM that asks for live migration is never restarted for rebalancing. */
-function canMove(
+/** Returns why the instance is not moved for a balance or for its group. A VM that asks for live migration is never restarted. */
+export function findRebalanceBlocker(
   instance: Instance,
   { devicesOf, listShared, modeOf, movesLive, startBlockerOf }: RebalanceDeps,
-): boolean {
+): string | undefined {
+  if (instance.spec.placement?.member !== undefined) return 'spec.placement.member pins it';
+  if (instance.spec.frozen === true) return 'it is frozen';
+  if (!isReady(instance)) return 'it is not Ready';
   const mode = modeOf(instance);
   const devices = devicesOf(instance);
-  if ((findAutoMoveBlocker(instance, mode, devices) ?? startBlockerOf(instance)) !== undefined) return false;
-  if (mode === 'migrate' || !movesLive(instance)) return true;
+  const blocker = findAutoMoveBlocker(instance, mode, devices) ?? startBlockerOf(instance)?.message;
+  if (blocker !== undefined || mode === 'migrate' || !movesLive(instance)) return blocker;
   const shared = listShared(instance);
   const carried = volumesOf(devices).filter((name) => shared.every(({ metadata }) => metadata.name !== name));
-  return findDiskMoveBlocker(instance, { carried, shared }) === undefined;
+  return findDiskMoveBlocker(instance, { carried, shared }) && 'it cannot move live';
 }
 
 /** Placement chooses among the members for which the move is worth it, so all its constraints hold. */

@@ -12,6 +12,7 @@ import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { predictFailure, type FailureDeps } from '../healing/predict-failure.ts';
 import { findQuorumRemovalBlocker, listObstacles, type RemovalFacts } from '../member/removal.ts';
+import { planGroupRepair } from '../placementgroup/plan-repair.ts';
 import type { BackupIndex } from '../recovery/choose-backup.ts';
 import { blocked, settled, type Step } from '../step.ts';
 import { isStopMode } from './find-auto-move-blocker.ts';
@@ -83,9 +84,26 @@ export const computeReviewPlanStep: Step<Draft<MaintenanceReview>, ReviewDeps> =
   },
 };
 
+/** Lists the repairs of all placement groups first. Those that no move advances now are obstacles. */
 function reviewRebalance(deps: ReviewDeps): Plan {
   const message = `${describeBalance(deps)}; rebalancing is ${deps.rebalancing().enabled ? 'on' : 'off'}`;
-  return { instances: planRebalance(deps).map(describeEntry), message };
+  const round = new PassReservations(deps);
+  const entries: InstancePlanEntry[] = [];
+  const obstacles: string[] = [];
+  for (const group of deps.listGroups()) {
+    const repair = planGroupRepair(group, deps, round);
+    if (repair === undefined) continue;
+    entries.push(...repair.entries);
+    const obstacle = repair.entries.length === 0 ? repair.message : repair.obstacle;
+    if (obstacle !== undefined)
+      obstacles.push(`placement group ${keyOf(group)}: ${repair.violation.message}; ${obstacle}`);
+  }
+  return {
+    instances: [...entries, ...planRebalance(deps, round)].map(describeEntry),
+    ...(obstacles.length > 0 && { obstacles: obstacles.slice(0, shownMax) }),
+    message:
+      entries.length === 0 ? message : `${message}; "muster cluster balance --repair" makes the repairs`,
+  };
 }
 
 function reviewMember(

@@ -35,6 +35,8 @@ export interface PlacementRequest {
   readonly member?: string | undefined;
   /** Limits the candidates. All rules still apply. */
   readonly among?: readonly string[];
+  /** With `rebalance`: `among` stands for the strict rule of the placement group, which outranks all preferences. */
+  readonly isGroupRepair?: boolean;
   /** With `healing`: the member has, or will get, copies of the volumes that a move would take along. */
   readonly hasCopies?: boolean;
   /** Planned moves, from instance key to target. They free no capacity, because they may wait or fail. */
@@ -151,8 +153,10 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Placem
   }
   const abandoned = ['evacuation', 'healing'].includes(desired.reason) ? instance.status?.member : undefined;
   const fit = situation.findFit(need);
+  const { isGroupRepair = false } = desired;
+  const groupRules = group === undefined ? [] : [buildGroupRules(group, ledger, abandoned)];
   const own = [
-    ...(group === undefined ? [] : [buildGroupRules(group, ledger, abandoned)]),
+    ...(isGroupRepair ? groupRules.map(({ scores }) => ({ filters: [], scores })) : groupRules),
     buildLabelRules(instance, { ledger, fit: fit.hosts, abandoned }),
   ];
   const rules = [...own, situation.program(instance, demand, desired.reason)];
@@ -161,7 +165,7 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Placem
     ...listRequestFilters(instance, desired),
     ...listDiskFilters(instance, desired, situation),
     ...rules.flatMap((rule) => rule.filters),
-    ...(desired.reason === 'rebalance'
+    ...(desired.reason === 'rebalance' && !isGroupRepair
       ? keepPreferences(instance, [...own, { filters: [], scores: speed }], ledger)
       : []),
   ];

@@ -213,6 +213,35 @@ describe('plan: on three members', function () {
     assert.deepEqual([found.level, found.counts], ['failure', { Create: 8, DoesNotFit: 1 }]);
   });
 
+  it('reports each kind of change that violates a placement group, and the moves of a repair', async () => {
+    const group = (spec: object = {}) =>
+      buildObject('PlacementGroup', 'pair', { policy: 'compact', rigor: 'strict', ...spec });
+    const inGroup = (name: string, member?: string) =>
+      buildInstance(name, { placement: { placementGroup: 'pair', member } });
+    const objects = [group(), inGroup('left'), inGroup('right')];
+    await succeed(kubectl, ['apply', '-f', '-'], format(objects));
+    await succeed(kubectl, ['wait', '--for=condition=Ready', 'instance/left', 'instance/right']);
+    const { status } = await members.until(instances, 'left', () => true);
+    const other = status?.member === 'n1' ? 'n2' : 'n1';
+    for (const changed of [group({ policy: 'spread' }), inGroup('left', other), inGroup('third', other)]) {
+      assert.match(
+        await dryRun(changed),
+        /^Warning: PlacementGroup pair: it would be violated: .* has left/m,
+      );
+      assert.match((await effectsOf(changed)).join(), /PlacementGroup pair: (Change )?AtRisk/);
+    }
+    assert.equal(await dryRun(group({ policy: 'spread', rigor: 'permissive' }), inGroup('third')), '');
+    assert.deepEqual(await effectsOf(group({ policy: 'spread', autoRepair: true })), [
+      'Instance right: Restart Move',
+      'PlacementGroup pair: Change AtRisk',
+    ]);
+    await succeed(kubectl, ['apply', '-f', '-'], format([group({ policy: 'spread' })]));
+    await succeed(kubectl, ['wait', '--for=condition=Satisfied=False', 'placementgroup/pair']);
+    assert.equal(await dryRun(group({ policy: 'spread', description: 'no worse' })), '');
+    assert.match((await muster('doctor')).stdout, /pair.*instances share a member/);
+    await succeed(kubectl, ['delete', '-f', '-'], format(objects));
+  });
+
   it('reports refusals, also of a quota that only the sum exceeds and of a set’s replicas', async () => {
     const hard = { 'count/instances.muster.dev': '9' };
     const found = await plan(

@@ -50,6 +50,9 @@ export function buildMaintenanceDeps(
     listShared: () => [],
     movesLive: ({ spec }) => spec.migration?.stateful === true,
     allocatableOf: () => ({ cpus: 10, memoryBytes: Infinity }),
+    listGroups: () => [],
+    instancesOfGroup: ({ metadata }) =>
+      instances.filter(({ spec }) => spec.placement?.placementGroup === metadata.name),
     nowMs: () => Date.parse('2026-01-01T12:00:00Z'),
     ...others,
   };

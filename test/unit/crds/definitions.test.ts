@@ -83,7 +83,8 @@ describe('crds', () => {
         );
         // A column that is added after a release has to come last.
         assert.equal(
-          kind.columns.at(['GitRepository', 'Snapshot'].includes(kind.kind) ? -2 : -1)?.name,
+          kind.columns.at(['GitRepository', 'PlacementGroup', 'Snapshot'].includes(kind.kind) ? -2 : -1)
+            ?.name,
           'Age',
         );
         assert.equal(kind.shortNames.length, 1);
