@@ -34,6 +34,8 @@ export const workloadFields: Readonly<Record<string, readonly string[]>> = {
   TrashItem: ['spec.member'],
 };
 
+const returnField = 'status.evacuation.from';
+
 /** A member that becomes a witness removes its part of these kinds by itself. */
 const selfRemoving: ReadonlySet<string> = new Set(['Image', 'Network', 'StoragePool']);
 
@@ -72,28 +74,47 @@ export const admitWitnessRole: AdmissionRule = ({ kind, object, place, stored },
     .list(members)
     .find((one) => one.metadata.name !== place.name && one.status?.id !== undefined && !isWitness(one));
   if (host === undefined) throw refuse('no other member could run instances');
-  const workloads = listWorkloads(view, before);
-  if (workloads.length > 0)
-    throw refuse(
-      `it is still needed by ${formatTruncatedList(workloads)}; move or delete that first, and end an evacuation with "muster cluster restore ${place.name} --action skip"`,
-    );
+  const workloads = listWorkloads(view, before, after);
+  if (workloads.length > 0) throw refuse(describeWorkloads(place.name, workloads));
   // Two members must not become witnesses at once, each relying on the other.
   const key = storageKey(kind.prefix, host.metadata);
   return { conditions: [{ key, revision: store.get(key)?.revision ?? 0 }] };
 };
 
-function listWorkloads(view: StoreView, { metadata, status }: Member): readonly string[] {
+interface Workload {
+  readonly name: string;
+  /** Whether it is only an evacuated instance that would return to the member. */
+  readonly isAway: boolean;
+}
+
+function listWorkloads(view: StoreView, { metadata, status }: Member, { spec }: Member): readonly Workload[] {
   const objects = Object.keys(workloadFields)
     .filter((kind) => !selfRemoving.has(kind))
     .flatMap((kind) => view.list(resourceOfKind(kind)));
   const strays = [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])];
+  // Instances keep their record for a later restore, but none is due to return.
+  const isReturnSkipped = spec.evacuated !== true && spec.evacuation?.skipReturn === true;
   return [
     ...objects.flatMap((object) => {
-      const found = listAssignments(object).find(({ member }) => member === metadata.name);
-      return found === undefined ? [] : `${object.kind} ${keyOf(object)} (${found.field})`;
+      const fields = listAssignments(object).flatMap(({ field, member }) =>
+        member === metadata.name ? field : [],
+      );
+      const field = fields.find((one) => one !== returnField) ?? (isReturnSkipped ? undefined : fields[0]);
+      return field === undefined
+        ? []
+        : { name: `${object.kind} ${keyOf(object)} (${field})`, isAway: field === returnField };
     }),
-    ...strays.map((stray) => `the stray ${formatKey(stray)}`),
+    ...strays.map((stray) => ({ name: `the stray ${formatKey(stray)}`, isAway: false })),
   ];
+}
+
+/** Suggests to end the evacuation only once that is all that is left to do. */
+function describeWorkloads(member: string, workloads: readonly Workload[]): string {
+  const present = workloads.filter(({ isAway }) => !isAway);
+  const names = formatTruncatedList((present.length > 0 ? present : workloads).map(({ name }) => name));
+  return present.length > 0
+    ? `it is still needed by ${names}; move, change or delete that first`
+    : `${names} would return to it; end the evacuation with "muster cluster restore ${member} --action skip"`;
 }
 
 function listAssignments(object: Referrer): readonly { readonly field: string; readonly member: string }[] {

@@ -1,3 +1,4 @@
+import { isWitness } from '../../api/cluster/witness.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -81,6 +82,7 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   const { spec, status } = instance;
   if (home === undefined) return true;
   if (findActiveMove(instance) !== undefined) return false;
+  if (isWitness(home)) return true;
   const { name } = home.metadata;
   if (status?.member === name) return findCondition(status, 'Running')?.reason !== evacuatedReason;
   const { member, clusterGroup } = spec.placement ?? {};
