@@ -166,7 +166,7 @@ spec:
                   items:
                     description: The name of a ClusterGroup.
                     type: string
-                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: warn }
+                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: block }
                     minLength: 1
                     maxLength: 253
                 scheduling:

@@ -506,7 +506,7 @@ spec:
                         The Network that connects it to external networks, which must have a spec.uplink. Default: none, so it is
                         isolated. LXD: network.
                       type: string
-                      x-muster-ref: { kind: Network, deletion: warn }
+                      x-muster-ref: { kind: Network, deletion: block }
                       maxLength: 15
                       pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 uplink:

@@ -456,7 +456,7 @@ spec:
                         maxLength: 4096
                         pattern: ^(/|[A-Za-z0-9][A-Za-z0-9_./-]*$)
                       size:
-                        description: 'Overrides spec.size on this member. LXD: size, with --target.'
+                        description: 'Overrides spec.size on this member, which needs a loop file. It cannot be less than the file has. LXD: size, with --target.'
                         type: string
                         x-muster-ref: none
                         maxLength: 32

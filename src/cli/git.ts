@@ -18,6 +18,7 @@ import { formatObjects, type Column } from './shared/output.ts';
 import type { OutputFlags, WaitFlags } from './program/flags.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { waitUntil } from './shared/wait-until-ready.ts';
+import { deleteObjects } from './shared/delete-object.ts';
 
 interface AddFlags
   extends
@@ -171,8 +172,7 @@ export async function resumeRepository(connection: ClusterConnection, name: stri
 }
 
 export async function removeRepository(connection: ClusterConnection, name: string): Promise<void> {
-  const { metadata } = await readRepository(connection, name);
-  await connection.clusterApi.delete(gitRepositories, metadata, {}, connection.signal);
+  await deleteObjects(connection, gitRepositories, [await readRepository(connection, name)]);
 }
 
 async function readRepository(

@@ -5,6 +5,7 @@ import { createObject } from './shared/create-object.ts';
 import { requireExisting } from './instance/shared/require-existing.ts';
 import { createListCommand } from './shared/list-command.ts';
 import type { Column } from './shared/output.ts';
+import { deleteObjects } from './shared/delete-object.ts';
 
 const columns: readonly Column<ImageRemote>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -33,5 +34,6 @@ export async function addRemote(
 export async function removeRemote(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await requireExisting(connection, namespace, [['remote', imageRemotes, [name]]]);
-  await clusterApi.delete(imageRemotes, { name }, {}, signal);
+  const remote = await clusterApi.get(imageRemotes, { name }, signal);
+  if (remote !== undefined) await deleteObjects(connection, imageRemotes, [remote]);
 }

@@ -1,5 +1,5 @@
 import { findCondition } from '../api/conditions.ts';
-import { instances, profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
+import { storagePools } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { withMemberSize } from '../api/storage/pool-size.ts';
 import { formatTable } from '../base/format-table.ts';
@@ -7,7 +7,6 @@ import { gibibyte } from '../base/sizes.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { createObject } from './shared/create-object.ts';
-import { expandSpec } from '../api/instance/expand-spec.ts';
 import { createListCommand } from './shared/list-command.ts';
 import { formatObject, type Column } from './shared/output.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -18,6 +17,7 @@ import { readInputDocument, type InputFlags } from './shared/forms/read-input.ts
 import { editObject } from './shared/forms/edit-object.ts';
 import { patchSpec } from '../lxd/translate-config.ts';
 import { poolForm } from '../lxd/forms/storage-forms.ts';
+import { deleteObjects } from './shared/delete-object.ts';
 
 const columns: readonly Column<StoragePool>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -27,7 +27,6 @@ const columns: readonly Column<StoragePool>[] = [
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
-const usersShown = 5;
 
 export const listPools = createListCommand(storagePools, columns);
 
@@ -106,10 +105,10 @@ export async function changePool(
     throw new UsageError(
       `the source is member-specific: see spec.members in "kubectl edit storagepool ${name}"`,
     );
-  const spec = readPoolSettings(others);
   await retryOnConflict(async () => {
     const pool = await getPool(connection, name);
-    const patch = target === undefined ? { spec } : buildMemberPatch(pool, target, others);
+    const patch =
+      target === undefined ? { spec: readPoolSettings(others) } : buildMemberPatch(pool, target, others);
     await connection.clusterApi.mergePatch(storagePools, { name }, patch, {}, connection.signal);
   });
   console.error(`Storage pool ${name} updated; "muster storage info ${name}" shows its state on each member`);
@@ -122,43 +121,20 @@ function buildMemberPatch(
 ): object {
   if (size === undefined || Object.keys(others).length > 0)
     throw new UsageError('only size=... can be set with --target; the other settings apply to all members');
-  if (status?.members?.some((part) => part.name === member) !== true)
+  // An entry can outlast the member's part of the pool.
+  const known = [...(status?.members ?? []), ...(size === '' ? (spec.members ?? []) : [])];
+  if (!known.some((one) => one.name === member))
     throw new UsageError(
       `pool "${name}" is not on a member "${member}"; "muster storage info ${name}" lists them`,
     );
   // A merge patch replaces the whole list, so it must not overwrite a concurrent change.
-  return { metadata: { resourceVersion }, spec: { members: withMemberSize(spec, member, size).members } };
+  const { members = null } = withMemberSize(spec, member, size || undefined);
+  return { metadata: { resourceVersion }, spec: { members } };
 }
 
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
-  const { clusterApi, signal } = connection;
-  await getPool(connection, name);
-  // Refuse here, because the API would accept the deletion, which cannot be undone.
-  const users = await listUsers(connection, name);
-  if (users.length > 0) {
-    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
-    throw new UsageError(`storage pool "${name}" is used by ${some}; move or delete them first`);
-  }
-  await clusterApi.delete(storagePools, { name }, {}, signal);
-  console.error(`Storage pool ${name} will be deleted when nothing uses it`);
-}
-
-/** Reads the specs, because the condition InUse lags and also counts objects that are being deleted. */
-async function listUsers(
-  { clusterApi, signal }: ClusterConnection,
-  pool: string,
-): Promise<readonly string[]> {
-  const [{ items }, shared, volumes] = await Promise.all([
-    clusterApi.list(instances, {}, signal),
-    clusterApi.list(profiles, {}, signal),
-    clusterApi.list(storageVolumes, {}, signal),
-  ]);
-  const rooted = items.filter((instance) => {
-    const own = shared.items.filter(({ metadata }) => metadata.namespace === instance.metadata.namespace);
-    const { devices = {} } = expandSpec(instance, own) ?? instance.spec;
-    return Object.values(devices).some(({ disk }) => disk?.pool === pool);
+  await deleteObjects(connection, storagePools, [await getPool(connection, name)], {
+    done: `Storage pool ${name} deleted`,
+    refuse: ({ names }) => `storage pool "${name}" is used by ${names}; move, change or delete them first`,
   });
-  return [...rooted, ...volumes.items.filter(({ spec }) => spec.pool === pool)]
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`);
 }

@@ -69,7 +69,7 @@ export function createImageController(
       [...references.instancesOf(resource, image.metadata), ...listAwaiting(image)].flatMap(({ status }) =>
         status?.member === undefined ? [] : [status.member],
       ),
-    listUsers: () => references.listUsingInstances(resource, image.metadata),
+    listUsers: () => references.listUsers(resource, image.metadata),
     listHolders: () => listMembersPendingCleanup(image.status?.members, listOnlineMembers()),
   });
   return createController<Image, ImageDeps>(

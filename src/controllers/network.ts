@@ -30,6 +30,7 @@ import { hasNetworkTopologyChanged } from './views/network-changes.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
 import {
   enqueueOnMemberAvailability,
+  enqueueOnOtherUserChange,
   enqueueOnChange,
   enqueueOnUsedByChange,
   enqueueWhenUnblocked,
@@ -60,10 +61,7 @@ export function createNetworkController(clusterView: ClusterView, tools: Control
     hasAcl: (entry) => informers.acls.get(keyOfNetworkAcl(entry)) !== undefined,
     hasMember: clusterView.hasMember,
     ...buildAllocationDeps(informers),
-    listUsers: () => [
-      ...references.listUsers(resource, network.metadata),
-      ...listRouted(network, networks.list()),
-    ],
+    listUsers: () => references.listUsers(resource, network.metadata),
     listInstanceAddresses: () =>
       references
         .instancesOf(resource, network.metadata)
@@ -103,6 +101,7 @@ export function createNetworkController(clusterView: ClusterView, tools: Control
           concerns: (network) => network.spec.raw !== undefined || spansMembers(network),
         }),
         enqueueOnUsedByChange(clusterView, resource, clock),
+        enqueueOnOtherUserChange(clusterView, resource, clock),
         enqueueOnChange(profiles, networks, clock, { when: isOtherWiring }),
         enqueueOnChange(networks, networks, clock, {
           when: (change) => hasNetworkTopologyChanged(change) || isSubnetChange(change),
@@ -125,12 +124,6 @@ function listTakingPart(network: Network, members: readonly string[]): readonly 
 }
 
 /** Returns the networks that use this one as their uplink. */
-function listRouted({ metadata }: Network, all: readonly Network[]): readonly string[] {
-  return all
-    .filter(({ spec }) => spec.ovn?.uplink === metadata.name)
-    .map((other) => `network ${other.metadata.name}`);
-}
-
 /** Other networks may be waiting for the subnet, or may have been given the same one concurrently. */
 function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : subnetClaimsOf(network));

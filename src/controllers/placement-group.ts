@@ -18,7 +18,7 @@ export function createPlacementGroupController(clusterView: ClusterView, tools: 
   const depsFor = ({ metadata }: PlacementGroup): PlacementGroupDeps => ({
     maintenance,
     listInstances: () => references.instancesOf(resource, metadata),
-    listUsers: () => references.listUsingInstances(resource, metadata),
+    listUsers: () => references.listUsers(resource, metadata),
     listHolders: () => [],
   });
   return createController<PlacementGroup, PlacementGroupDeps>(

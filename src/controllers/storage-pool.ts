@@ -1,6 +1,5 @@
 import { storagePools as resource } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
-import { keyOf } from '../api/resource.ts';
 import {
   pruneRemovedMembersStep,
   type PruneRemovedMembersDeps,
@@ -12,25 +11,24 @@ import { poolHealthStep } from '../reconcilers/storagepool/healthy.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
-import { enqueueOnMemberAvailability, enqueueOnChange, enqueueOnUsedByChange } from './views/wakers.ts';
+import {
+  enqueueOnMemberAvailability,
+  enqueueOnOtherUserChange,
+  enqueueOnChange,
+  enqueueOnUsedByChange,
+} from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 
 type StoragePoolDeps = PruneRemovedMembersDeps & InUseDeps & ReadyDeps;
 
 export function createStoragePoolController(clusterView: ClusterView, tools: ControllerTools): Controller {
   const { informers, references, listOnlineMembers } = clusterView;
-  const { storagePools, storageVolumes, profiles } = informers;
+  const { storagePools, profiles } = informers;
   const { clock } = tools;
   const depsFor = (pool: StoragePool): StoragePoolDeps => ({
     listOnlineMembers,
     hasMember: clusterView.hasMember,
-    listUsers: () => [
-      ...references.listUsers(resource, pool.metadata),
-      ...storageVolumes
-        .list()
-        .filter(({ spec }) => spec.pool === pool.metadata.name)
-        .map((volume) => `volume ${keyOf(volume)}`),
-    ],
+    listUsers: () => references.listUsers(resource, pool.metadata),
     listHolders: () => listMembersPendingCleanup(pool.status?.members, listOnlineMembers()),
   });
   return createController<StoragePool, StoragePoolDeps>(
@@ -51,7 +49,7 @@ export function createStoragePoolController(clusterView: ClusterView, tools: Con
         enqueueOnMemberAvailability(informers, storagePools, clock),
         enqueueOnUsedByChange(clusterView, resource, clock),
         enqueueOnChange(profiles, storagePools, clock, { when: hasSpecChanged }),
-        enqueueOnChange(storageVolumes, storagePools, clock, { when: hasSpecChanged }),
+        enqueueOnOtherUserChange(clusterView, resource, clock),
       ],
     },
     tools,

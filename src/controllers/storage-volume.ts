@@ -36,6 +36,7 @@ import { findSharedPool } from './views/shared-storage.ts';
 import {
   isInSameNamespace,
   enqueueOnMemberAvailability,
+  enqueueOnOtherUserChange,
   enqueueOnChange,
   enqueueReferencedObjects,
   enqueueWhenUnblocked,
@@ -78,7 +79,7 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
     listInstances: () => references.instancesOf(resource, metadata),
     getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
     nowMs: () => clock.now(),
-    listUsers: () => references.listUsingInstances(resource, metadata),
+    listUsers: () => references.listUsers(resource, metadata),
     listHolders: () => [],
   });
   return createController<StorageVolume, StorageVolumeDeps>(
@@ -108,6 +109,7 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
           ({ spec, status }, { key }) =>
             status?.member === undefined || [status.member, spec.member].includes(key),
         ),
+        enqueueOnOtherUserChange(clusterView, resource, clock),
         // A change to another volume may have freed the name that a waiting volume needs.
         enqueueWhenUnblocked(storageVolumes, storageVolumes, clock, {
           when: (change) =>

@@ -28,6 +28,7 @@ describe('smoke: two differently configured hosts, and a leader that becomes the
 
   it('gives a pool another size on one member', async () => {
     await muster('storage create fast btrfs size=256MiB');
+    assert.match(await refusalOf('storage set fast size=128MiB --target n3'), /cannot shrink/);
     await muster('storage set fast size=512MiB --target n3');
     await eventually('the sizes', 60_000, async () => {
       const { members: parts = [] } = (await cluster().get(storagePools, 'fast')).status ?? {};
@@ -84,6 +85,7 @@ describe('smoke: two differently configured hosts, and a leader that becomes the
     for (const rest of [' size=256MiB --target n2', ' size=300MiB --target n3', ''])
       await lxc(`storage create own btrfs${rest}`);
     assert.equal(await lxc('storage get own size --target n3'), '300MiB\n');
+    await assert.rejects(lxc('storage set own size=400MiB --target n1'), /n1 is a witness/);
     await lxc('storage delete own');
   });
 

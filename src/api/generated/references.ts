@@ -139,7 +139,7 @@ export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>
   MaintenanceReview: [
   ],
   Member: [
-    {"path":["spec","groups","*"],"kinds":["ClusterGroup"],"rename":"follow","deletion":"warn"},
+    {"path":["spec","groups","*"],"kinds":["ClusterGroup"],"rename":"follow","deletion":"block"},
     {"path":["status","follows"],"kinds":["Member"],"rename":"follow"},
   ],
   NetworkACL: [
@@ -167,7 +167,7 @@ export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>
     {"path":["spec","peers","*"],"kinds":["Network"],"rename":"follow"},
     {"path":["spec","grants","*","instances","*"],"kinds":["Instance"],"form":"key","rename":"warn"},
     {"path":["spec","acls","*"],"kinds":["NetworkACL"],"namespace":"muster-system","rename":"follow","deletion":"warn"},
-    {"path":["spec","ovn","uplink"],"kinds":["Network"],"deletion":"warn"},
+    {"path":["spec","ovn","uplink"],"kinds":["Network"],"deletion":"block"},
     {"path":["spec","bgp","peers","*","members","*"],"kinds":["Member"],"rename":"follow","deletion":"warn"},
     {"path":["spec","unfilteredInstances","*"],"kinds":["Instance"],"form":"key","rename":"warn"},
     {"path":["spec","members","*","name"],"kinds":["Member"],"rename":"follow"},
@@ -213,7 +213,7 @@ export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>
   Restriction: [
     {"path":["spec","networks","*"],"kinds":["Network"],"rename":"follow","deletion":"warn"},
     {"path":["spec","pools","*"],"kinds":["StoragePool"],"deletion":"warn"},
-    {"path":["spec","clusterGroups","*"],"kinds":["ClusterGroup"],"rename":"follow","deletion":"warn"},
+    {"path":["spec","clusterGroups","*"],"kinds":["ClusterGroup"],"rename":"follow","deletion":"block"},
   ],
   Session: [
   ],

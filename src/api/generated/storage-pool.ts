@@ -230,7 +230,7 @@ export interface StoragePoolMember {
    */
   source?: string | undefined;
   /**
-   * Overrides spec.size on this member. LXD: size, with --target.
+   * Overrides spec.size on this member, which needs a loop file. It cannot be less than the file has. LXD: size, with --target.
    */
   size?: string | undefined;
 }

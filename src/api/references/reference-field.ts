@@ -10,7 +10,10 @@ export interface ReferenceField {
   readonly form?: 'key' | 'withKind';
   /** `follow`: it gets the new name. `warn`: only its owner may change it, so the user is told. */
   readonly rename?: 'follow' | 'warn';
-  /** `warn`: deleting the target, or naming a missing one, gives a Warning. `block`: the deletion also waits. */
+  /**
+   * `warn`: deleting the target, or naming a missing one, gives a Warning. `block`: also, commands refuse the deletion, the
+   * target's finalizer waits, a plan says so, and a target that is being deleted accepts no new reference.
+   */
   readonly deletion?: 'block' | 'warn';
   /**
    * If the target is missing, `require` refuses the restore, `drop` removes the field, and `note` tells the user.

@@ -35,11 +35,13 @@ import { admitMemberChange } from './member.ts';
 import { sanitizeStatusMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitAcl, admitListedAcls, admitSharedAcl } from './network-acl.ts';
+import { admitNewUser } from './new-user.ts';
 import { admitNotifier, admitSystemEvent } from './notifier.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
 import { admitRbacWrite } from './policy.ts';
+import { admitPoolSize } from './pool-size.ts';
 import { admitProfileLimits } from './profile-limits.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
@@ -133,6 +135,7 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitWitnessRole,
   admitWorkloadOnWitness,
+  admitPoolSize,
   admitTemplateVersion,
   admitInstanceSet,
   admitBootAfter,
@@ -151,6 +154,7 @@ const rules: readonly AdmissionRule[] = [
   ...objectRules,
   admitEphemeral,
   admitRestriction,
+  admitNewUser,
   // After the rules that would refuse the fields that it sets.
   admitSnapshotRename,
   admitLimitRange,

@@ -25,6 +25,7 @@ import { prefixOf, storageKey } from '../registry/storage-key.ts';
 import type { PendingWrite } from './admission-rule.ts';
 import { nameReferrers, listReferrers } from './referrers.ts';
 import { viewStore } from './store-view.ts';
+import { isBlocking } from '../../api/references/list-held.ts';
 
 /** Whether the writer may get an object. A Warning tells nothing of the others. */
 export type ReadPermissionCheck = (target: ReferenceTarget) => boolean;
@@ -60,15 +61,19 @@ function warnOfMissing(
   { object, stored }: PendingWrite,
   mayGet: ReadPermissionCheck,
 ): readonly string[] {
+  const read = (target: ReferenceTarget) => viewStore(store).get(resourceOfKind(target.kind), target);
   const exists = (target: ReferenceTarget): boolean =>
     store.get(storageKey(prefixOf(resourceOfKind(target.kind)), target)) !== undefined;
+  const stays = (target: ReferenceTarget): boolean =>
+    exists(target) && read(target)?.metadata.deletionTimestamp === undefined;
   const describe = (of: JsonObject): readonly string[] =>
     findReferences(of as unknown as Referrer, isDependency) // validated before admission
-      .filter(({ isOptional, targets }) => !isOptional && !targets.some(exists) && targets.every(mayGet))
-      .map(({ field, targets: [target] }) => {
+      .filter(({ isOptional, targets }) => !isOptional && !targets.some(stays) && targets.every(mayGet))
+      .map(({ field, targets }) => {
         const where = field.namespace === undefined ? '' : ` in namespace ${field.namespace}`;
-        const what = `${field.kinds.join(' or ')} ${quoteText(target?.name ?? '', 253)}`;
-        return `${field.path.filter((word) => word !== '*').join('.')} names ${what}, which does not exist${where}`;
+        const what = `${field.kinds.join(' or ')} ${quoteText(targets[0]?.name ?? '', 253)}`;
+        const state = targets.some(exists) ? 'is being deleted' : 'does not exist';
+        return `${field.path.filter((word) => word !== '*').join('.')} names ${what}, which ${state}${where}`;
       });
   const added = new Set(describe(object)).difference(new Set(stored && describe(stored)));
   const subject = `${asText(object['kind'])} ${metadataOf(object).name}`;
@@ -90,7 +95,7 @@ function warnOfDeletion(
   if (all.length === 0) return [];
   const visible = all.filter((one) => mayGet({ ...one.metadata, kind: one.kind }));
   const users = nameReferrers(visible, namespace) ?? 'objects that you may not read';
-  const isHeld = listReferringKinds(kind, ({ deletion }) => deletion === 'block').length > 0;
+  const isHeld = listReferringKinds(kind, isBlocking).length > 0;
   const usual = isHeld ? 'new instances cannot use it' : 'remove or change that reference';
   return [`${kind} ${name} is used by ${users}; ${consequences.get(kind) ?? usual}`];
 }

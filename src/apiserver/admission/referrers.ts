@@ -1,6 +1,4 @@
-import { instanceProfiles } from '../../api/defaults.ts';
-import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { instances, instanceSets, profiles } from '../../api/generated/resources.ts';
+import { clusterGroups, instances, instanceSets, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import {
   findReferences,
@@ -12,12 +10,12 @@ import {
 } from '../../api/references/find-references.ts';
 import type { ReferenceField } from '../../api/references/reference-field.ts';
 import { keyOf, type Resource } from '../../api/resource.ts';
-import { asObject, valueAt } from '../../base/json-object.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { storedBytesInclude } from '../builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
+import { withDefaultReferences } from '../../api/references/list-held.ts';
 
 type AnyResource = Resource<KubernetesObject>;
 
@@ -44,7 +42,8 @@ function listCandidates(
   { kind, name, namespace }: ReferenceTarget,
 ): readonly StoredEntry[] {
   const { entries } = store.range(prefixOf(from) + (from.namespaced && namespace ? `${namespace}/` : ''));
-  if (kind === profiles.kind && name === 'default') return entries;
+  // An object refers to these by omitting a field.
+  if ((kind === profiles.kind || kind === clusterGroups.kind) && name === 'default') return entries;
   const fields = listFields(from.kind, (field) => isDependency(field) && field.kinds.includes(kind));
   return entries.filter(
     (entry) => fields.some((field) => mayHave(entry, field)) && storedBytesInclude(entry, `"${name}"`),
@@ -79,11 +78,6 @@ export function nameReferrers(
   return names.length === 0 ? undefined : names.slice(0, namesShown).join(', ') + more;
 }
 
-/** An instance or a template that lists no profiles has the default one. */
 function decode({ value }: StoredEntry): KubernetesObject {
-  const object = decodeStoredJson(value) as KubernetesObject; // validated when written
-  const path = { Instance: ['spec'], InstanceSet: ['spec', 'template', 'spec'] }[object.kind];
-  const spec: InstanceSpec = asObject(path && valueAt(object, path));
-  spec.profiles = [...instanceProfiles(spec)];
-  return object;
+  return withDefaultReferences(decodeStoredJson(value) as KubernetesObject); // validated when written
 }

@@ -26,6 +26,7 @@ import type { WaitFlags } from '../program/flags.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { deleteObjects } from '../shared/delete-object.ts';
 
 interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFlags {
   readonly keyFile?: string;
@@ -246,8 +247,9 @@ export async function deleteSchedule(connection: ClusterConnection, name: string
     await clusterApi
       .mergePatch(secrets, secret, { metadata: { ownerReferences: null } }, {}, signal)
       .catch(ignoreReasons('NotFound'));
-  await clusterApi.delete(backupSchedules, { name }, {}, signal);
-  console.error(`Schedule ${name} deleted; its backups remain in ${spec.to}`);
+  await deleteObjects(connection, backupSchedules, [schedule], {
+    done: `Schedule ${name} deleted; its backups remain in ${spec.to}`,
+  });
   if (spec.keySecretName !== undefined) console.error('They are encrypted: keep your copy of the key.');
 }
 

@@ -12,6 +12,7 @@ import { splitList } from '../../lxd/arguments/split-list.ts';
 import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';
+import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
 function groupColumns(all: readonly Member[]): readonly Column<ClusterGroup>[] {
   const namesIn = (group: string): string =>
@@ -72,16 +73,15 @@ export async function editGroup(connection: ClusterConnection, name: string): Pr
 }
 
 export async function deleteGroup(connection: ClusterConnection, name: string): Promise<void> {
-  const { clusterApi, signal } = connection;
-  await getGroup(connection, name);
-  const { items: all } = await clusterApi.list(members, {}, signal);
-  const inIt = all.filter(({ spec }) => memberSettings(spec).groups.includes(name));
-  if (inIt.length > 0) {
-    const names = inIt.map(({ metadata }) => metadata.name).join(', ');
-    throw new UsageError(`group "${name}" still has the members ${names}; remove them first`);
-  }
-  await clusterApi.delete(clusterGroups, { name }, {}, signal);
-  console.error(`Group ${name} deleted.`);
+  await deleteObjects(connection, clusterGroups, [await getGroup(connection, name)], {
+    done: `Group ${name} deleted.`,
+    refuse(blocking) {
+      const names = nameUsersOfKind(blocking, members.kind);
+      return names === undefined
+        ? `group "${name}" is used by ${blocking.names}; remove the group from its users first`
+        : `group "${name}" still has the members ${names}; remove them first`;
+    },
+  });
 }
 
 export async function assignGroups(

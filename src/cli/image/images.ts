@@ -13,18 +13,18 @@ import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage, waitForImage } from './fetch-image.ts';
 import { copyImage, fingerprintOf, getImage } from './image-access.ts';
-import { listIfAllowed, requireExisting } from '../instance/shared/require-existing.ts';
+import { requireExisting } from '../instance/shared/require-existing.ts';
 import { formatObjects, formatJsonOrYaml, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { matchesFilter } from '../instance/shared/parse-filter.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
 interface ForceFlags {
   readonly force?: boolean;
 }
 
 const shortLength = 12;
-const usersShown = 5;
 const remoteAnswerMs = 90_000;
 
 const columns: readonly Column<Image>[] = [
@@ -174,14 +174,13 @@ export async function deleteImages(
   words: readonly string[],
   { force }: ForceFlags,
 ): Promise<void> {
-  const { clusterApi, signal } = connection;
   const named = await Promise.all(words.map((word) => listNames(connection, word)));
   const found = [...new Map(named.flat().map((image) => [image.metadata.name, image])).values()];
-  if (force !== true) await requireUnused(connection, found);
-  for (const { metadata } of found) {
-    const { name, namespace = '', uid } = metadata;
-    await clusterApi.delete(images, { name, namespace }, uid === undefined ? {} : { uid }, signal);
-  }
+  await deleteObjects(connection, images, found, {
+    isForced: force,
+    refuse: (blocking, { name }) =>
+      `image "${name}" is used by ${nameUsersOfKind(blocking, instances.kind) ?? blocking.names}; with --force it is deleted once they are gone, and new instances cannot use it`,
+  });
 }
 
 /** A name selects one Image. A fingerprint selects all Images with that content. */
@@ -191,23 +190,6 @@ async function listNames(connection: ClusterConnection, word: string): Promise<r
   if (image.metadata.name === word) return [image];
   const { items } = await clusterApi.list(images, { namespace }, signal);
   return items.filter((one) => fingerprintOf(one) === fingerprintOf(image));
-}
-
-/** Throws if an image is in use: its deletion would wait for the instances, cannot be undone, and blocks the name meanwhile. */
-async function requireUnused(connection: ClusterConnection, doomed: readonly Image[]): Promise<void> {
-  const all = (await listIfAllowed(connection, instances, connection.namespace)) ?? [];
-  for (const {
-    metadata: { name },
-  } of doomed) {
-    const users = all
-      .filter(({ metadata, spec }) => spec.image === name && metadata.deletionTimestamp === undefined)
-      .map(({ metadata }) => metadata.name);
-    if (users.length === 0) continue;
-    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
-    throw new UsageError(
-      `image "${name}" is used by ${some}; with --force it is deleted once they are gone, and new instances cannot use it`,
-    );
-  }
 }
 
 /** Deletes an alias, unless it is the last one. Each alias is its own Image, so deleting the last would delete the content. */

@@ -1,8 +1,7 @@
 import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { images, snapshots } from '../../api/generated/resources.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { images } from '../../api/generated/resources.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import {
@@ -147,12 +146,4 @@ export async function chooseSnapshot(
 function requireDisk({ metadata: { name }, status }: Instance): void {
   if (status?.imageDigest === undefined)
     throw new UsageError(`${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
-}
-
-export async function removeSnapshot(
-  { clusterApi, signal }: ClusterConnection,
-  { metadata }: Snapshot,
-): Promise<void> {
-  const { name, namespace = '', uid } = metadata;
-  await clusterApi.delete(snapshots, { namespace, name }, uid === undefined ? {} : { uid }, signal);
 }

@@ -10,12 +10,12 @@ import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
 import { getSnapshot } from './shared/snapshot-access.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
-import { removeSnapshot } from './snapshots.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
 import { inBootOrder } from './shared/in-boot-order.ts';
 import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
+import { deleteObjects } from '../shared/delete-object.ts';
 
 interface ChoiceFlags extends StateFlags {
   readonly all?: boolean;
@@ -113,7 +113,7 @@ export async function deleteInstances(
     ...found.map((object) => ({ resource: instances, object, purge })),
   ];
   if (deletions.length > 1) await checkNotDeclared(clusterApi, deletions, signal);
-  for (const snapshot of taken) await removeSnapshot(connection, snapshot);
+  await deleteObjects(connection, snapshots, taken, { wait });
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
     const references = await findNameReferences(connection, name);

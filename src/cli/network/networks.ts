@@ -1,7 +1,6 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { instances, members, networks, profiles } from '../../api/generated/resources.ts';
-import { keyOf } from '../../api/resource.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -23,6 +22,7 @@ import { formatSetting, withLxdConfigKeys } from '../../lxd/network-settings.ts'
 import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
+import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
 interface TargetFlags {
   readonly target?: string;
@@ -38,7 +38,6 @@ const columns: readonly Column<Network>[] = [
   { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
 ];
-const usersShown = 5;
 
 export const listNetworks = createListCommand(networks, columns);
 
@@ -223,33 +222,13 @@ async function readDevices(connection: ClusterConnection, name: string): Promise
 }
 
 export async function deleteNetwork(connection: ClusterConnection, name: string): Promise<void> {
-  const { clusterApi, signal } = connection;
-  await getNetwork(connection, name);
-  // Refuse here, because the API would accept the deletion, which cannot be undone. The specs are read because the
-  // condition InUse lags.
-  const lists = await Promise.all([
-    clusterApi.list(instances, {}, signal),
-    clusterApi.list(profiles, {}, signal),
-    clusterApi.list(networks, {}, signal),
-  ]);
-  const routed = lists[2].items.find(
-    ({ metadata, spec }) => !metadata.deletionTimestamp && spec.ovn?.uplink === name,
-  );
-  if (routed !== undefined)
-    throw new UsageError(
-      `network "${name}" is the uplink of ${routed.metadata.name}; change that network's uplink, or delete it first`,
-    );
-  const users = [...lists[0].items, ...lists[1].items]
-    .filter(
-      ({ metadata, spec }) =>
-        !metadata.deletionTimestamp &&
-        Object.values(spec.devices ?? {}).some(({ nic }) => nic?.network === name),
-    )
-    .map((user) => `${user.kind} ${keyOf(user)}`);
-  if (users.length > 0) {
-    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
-    throw new UsageError(`network "${name}" is used by ${some}; detach or delete its users first`);
-  }
-  await clusterApi.delete(networks, { name }, {}, signal);
-  console.error(`Network ${name} will be deleted when nothing uses it`);
+  await deleteObjects(connection, networks, [await getNetwork(connection, name)], {
+    done: `Network ${name} deleted`,
+    refuse(blocking) {
+      const routed = nameUsersOfKind(blocking, networks.kind);
+      return routed === undefined
+        ? `network "${name}" is used by ${blocking.names}; detach or delete its users first`
+        : `network "${name}" is the uplink of ${routed}; change that network's uplink, or delete it first`;
+    },
+  });
 }

@@ -26,6 +26,7 @@ import { parseAction, parseDirection, parseRange, parseSelector, readAclRule } f
 import type { LxdForm } from '../../lxd/forms/lxd-form.ts';
 import { aclForm, addressSetForm } from '../../lxd/forms/network-forms.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
+import { deleteObjects } from '../shared/delete-object.ts';
 
 type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
 
@@ -69,8 +70,7 @@ function openKind<T extends Policy>(
       await editObject<T['spec']>(connection, resource, await get(connection, name), { form });
     },
     delete: async (connection: ClusterConnection, name: string): Promise<void> => {
-      const { metadata } = await get(connection, name);
-      await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
+      await deleteObjects(connection, resource, [await get(connection, name)]);
     },
     /** Lists are replaced whole, so the write is conditional on the version that was read. */
     async change(

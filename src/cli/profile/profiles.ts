@@ -16,6 +16,7 @@ import { formatYaml } from '../shared/yaml.ts';
 import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
+import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
 const columns: readonly Column<Profile>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -52,19 +53,11 @@ export async function copyProfile(
   await create(connection, name, (await getProfile(connection, source)).spec);
 }
 
-/** Refuses a profile in use, and names its users. The API would accept the deletion and defer it. */
 export async function deleteProfile(connection: ClusterConnection, name: string): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
-  await getProfile(connection, name);
-  const { items } = await clusterApi.list(instances, { namespace }, signal);
-  const users = items.filter(({ spec }) => instanceProfiles(spec).includes(name));
-  if (users.length > 0) {
-    const names = users.map(({ metadata }) => metadata.name).join(', ');
-    throw new UsageError(
-      `profile "${name}" is used by ${names}; "muster profile remove" removes it from an instance`,
-    );
-  }
-  await clusterApi.delete(profiles, { namespace, name }, {}, signal);
+  await deleteObjects(connection, profiles, [await getProfile(connection, name)], {
+    refuse: (blocking) =>
+      `profile "${name}" is used by ${nameUsersOfKind(blocking, instances.kind) ?? blocking.names}; "muster profile remove" removes it from an instance`,
+  });
 }
 
 export function printProfileKey({ spec }: InstanceOrProfile, key: string): void {

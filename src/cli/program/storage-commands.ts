@@ -49,7 +49,7 @@ export function addStorageCommands(program: Command): void {
   storage
     .command('set <pool> <settings...>')
     .description('change a pool; size=100GiB grows a loop file')
-    .option('--target <member>', 'set the size on this member only')
+    .option('--target <member>', 'set the size on this member only; size= removes it')
     .action(lazyClusterAction(async () => (await load()).changePool));
   storage
     .command('delete <pool>')

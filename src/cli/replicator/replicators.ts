@@ -21,6 +21,7 @@ import { readInputDocument, type InputFlags } from '../shared/forms/read-input.t
 import { patchConfig, patchSpec, readSetting } from '../../lxd/translate-config.ts';
 import { omitUndefined, valueAt } from '../../base/json-object.ts';
 import { replicatorForm, replicatorRules } from '../../lxd/forms/cluster-forms.ts';
+import { deleteObjects } from '../shared/delete-object.ts';
 
 function describeLag(copiedAt: string | undefined): string | undefined {
   return copiedAt && `${Math.max(0, Math.round((systemClock.now() - Date.parse(copiedAt)) / 1_000))}s`;
@@ -152,9 +153,9 @@ export async function unsetReplicatorKey(
 }
 
 export async function deleteReplicator(connection: ClusterConnection, name: string): Promise<void> {
-  const { metadata } = await getReplicator(connection, name);
-  await connection.clusterApi.delete(replicators, metadata, {}, connection.signal);
-  console.error(`Replicator ${name} deleted. Its copies are kept.`);
+  await deleteObjects(connection, replicators, [await getReplicator(connection, name)], {
+    done: `Replicator ${name} deleted. Its copies are kept.`,
+  });
 }
 
 export async function runReplicator(

@@ -1,5 +1,11 @@
 import { findCondition } from '../../api/conditions.ts';
-import { instances, profiles, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import {
+  instances,
+  profiles,
+  storagePools,
+  snapshots,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
@@ -24,7 +30,6 @@ import {
   type TargetFlags,
 } from './volume-access.ts';
 import { waitUntilReady } from '../shared/wait-until-ready.ts';
-import { removeSnapshot } from '../instance/snapshots.ts';
 import { volumeRules } from '../../lxd/volume-settings.ts';
 import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
@@ -36,6 +41,7 @@ import { volumeForm } from '../../lxd/forms/storage-forms.ts';
 import { omitUndefined } from '../../base/json-object.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
+import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
 const columns: readonly Column<StorageVolume>[] = [
   { title: 'POOL', cell: ({ spec }) => spec.pool },
@@ -172,33 +178,22 @@ export async function deleteVolume(
   word: string,
   flags: TargetFlags & { readonly purge?: boolean },
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = connection;
   const [volume = '', ...rest] = word.split('/');
   const found = await getVolume(connection, pool, volume, flags);
   if (rest.length > 0) {
-    await removeSnapshot(connection, await getSnapshot(connection, found, rest.join('/')));
+    await deleteObjects(connection, snapshots, [await getSnapshot(connection, found, rest.join('/'))]);
     return;
   }
-  // Refuse here, because the API would accept the deletion, which cannot be undone, and would erase the data at the
-  // next detach.
-  const users = await listUsers(connection, found);
-  if (users.length > 0) {
-    throw new UsageError(
-      `volume "${volume}" is used by ${users.join(', ')}; "muster volume detach" detaches it from an instance`,
-    );
-  }
-  const { items } = await clusterApi.list(profiles, { namespace }, signal);
-  const profile = items.find(({ spec }) => attaches(spec, found))?.metadata.name;
-  if (profile !== undefined)
-    throw new UsageError(
-      `volume "${volume}" is used by profile ${profile}; "muster profile device remove" removes it from a profile`,
-    );
-  await clusterApi.delete(
-    storageVolumes,
-    { namespace, name: found.metadata.name },
-    { purge: flags.purge },
-    signal,
-  );
+  await deleteObjects(connection, storageVolumes, [found], {
+    purge: flags.purge,
+    refuse(blocking) {
+      const attached = nameUsersOfKind(blocking, instances.kind);
+      const carriers = nameUsersOfKind(blocking, profiles.kind);
+      return attached === undefined && carriers !== undefined
+        ? `volume "${volume}" is used by profile ${carriers}; "muster profile device remove" removes it from a profile`
+        : `volume "${volume}" is used by ${attached ?? blocking.names}; "muster volume detach" detaches it from an instance`;
+    },
+  });
 }
 
 /**

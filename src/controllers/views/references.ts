@@ -3,7 +3,8 @@ import { expandWithExistingProfiles, type ExpandedInstance } from '../../api/ins
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { findReferences } from '../../api/references/find-references.ts';
+import { listReferringKinds } from '../../api/references/find-references.ts';
+import { isBlocking, listHeld } from '../../api/references/list-held.ts';
 import { withInheritedReferences } from '../../api/references/with-inherited-references.ts';
 import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import {
@@ -14,15 +15,15 @@ import {
 } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createReferrers, referenceKeyOf } from './referrers.ts';
+import { memoize } from '../../base/memoize.ts';
+import type { Informer } from '../../runtime/informer.ts';
 
 /** Queries about references between objects, served from the caches. */
 export interface References {
   /** Returns the instances that refer to the object, directly or through a profile. */
   instancesOf(resource: AnyResource, object: Named): readonly Instance[];
-  /** Returns display names of those instances, and of profiles with a device that refers to the object. */
+  /** Returns display names of the objects that its deletion waits for. A new replica is none: each would wait for the other. */
   listUsers(resource: AnyResource, object: Named): readonly string[];
-  /** The same without profiles. A new replica does not hold what is being deleted: each would wait for the other. */
-  listUsingInstances(resource: AnyResource, object: Named): readonly string[];
   /** Returns the number of instances that refer to this key, in constant time. */
   countUsers(resource: AnyResource, key: string): number;
   /** Returns the keys of the objects of one kind that the instance refers to. */
@@ -39,9 +40,11 @@ export interface References {
 }
 
 type AnyResource = Pick<Resource<KubernetesObject>, 'kind'>;
+type UserCache = Informer<KubernetesObject>;
 type Named = Pick<ObjectMeta, 'deletionTimestamp' | 'name' | 'namespace'>;
 
-export function createReferences({ instances, profiles }: ControllerInformers): References {
+export function createReferences(informers: ControllerInformers): References {
+  const { instances, profiles } = informers;
   const devicesOf = (instance: Instance): Devices => expand(instance).devices;
 
   function expand(instance: Instance): ExpandedInstance {
@@ -52,7 +55,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
   const readReferences = (instance: Instance): readonly string[] => {
     const devices = devicesOf(instance);
     return [
-      ...listHeld(withInheritedReferences(instance, devices)),
+      ...listHeldKeys(withInheritedReferences(instance, devices)),
       ...reservationsOf(devices).map(nameReservation),
       ...defaultHwaddrsOf(instance.metadata.uid ?? '', devices).map(nameDefaultHwaddr),
     ];
@@ -84,15 +87,13 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
   };
 
   return {
-    listUsingInstances,
     instancesOf: (resource, object) => findReferrers(referenceKeyOf(resource, object)),
     listUsers(resource, object) {
       const reference = referenceKeyOf(resource, object);
-      const carriers = profiles.list().filter((profile) => listHeld(profile).includes(reference));
-      return [
-        ...listUsingInstances(resource, object),
-        ...carriers.map((profile) => `profile ${keyOf(profile)}`),
-      ];
+      const others = listUserCaches(informers, resource).flatMap((cache) =>
+        cache.list().filter((user) => listHeldKeys(user).includes(reference)),
+      );
+      return [...listUsingInstances(resource, object), ...others.map(nameUser)];
     },
     countUsers: (resource, key) => referrers.of(referenceKeyOf(resource, { name: key })).size,
     keysNamedBy(instance, resource) {
@@ -118,12 +119,25 @@ function isNewReplica(instance: Instance | undefined): boolean {
   );
 }
 
-/** Returns what the object keeps from being deleted. */
-function listHeld(object: KubernetesObject): readonly string[] {
-  const found = findReferences(object, ({ deletion }) => deletion === 'block');
-  return [
-    ...new Set(found.flatMap(({ targets }) => targets.map((target) => referenceKeyOf(target, target)))),
-  ];
+/** Returns the caches of the kinds, other than Instance, that the deletion of this kind may wait for. */
+export function listUserCaches(informers: ControllerInformers, { kind }: AnyResource): readonly UserCache[] {
+  const caches: Readonly<Record<string, UserCache>> = {
+    Member: informers.members,
+    Network: informers.networks,
+    Profile: informers.profiles,
+    Restriction: informers.restrictions,
+    StorageVolume: informers.storageVolumes,
+  };
+  return listReferringKinds(kind, isBlocking).flatMap((from) => caches[from.kind] ?? []);
+}
+
+// Memoized, because a pool asks each volume again in every pass.
+const listHeldKeys = memoize((user: KubernetesObject): readonly string[] => [
+  ...new Set(listHeld(user).map((target) => referenceKeyOf(target, target))),
+]);
+
+function nameUser(user: KubernetesObject): string {
+  return `${user.kind === 'StorageVolume' ? 'volume' : user.kind.toLowerCase()} ${keyOf(user)}`;
 }
 
 function nameReservation({ network, address }: Reservation): string {

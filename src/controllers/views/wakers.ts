@@ -1,7 +1,8 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { keyOf, type Resource } from '../../api/resource.ts';
+import { listHeld } from '../../api/references/list-held.ts';
+import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findUnschedulableReason } from '../../reconcilers/member/availability.ts';
@@ -10,6 +11,7 @@ import { debouncedKeys, mergeKeys, relatedKeys, type KeyStream } from '../../run
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { listUserCaches } from './references.ts';
 
 // The debounce delay: long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be
 // noticed.
@@ -100,6 +102,25 @@ export function enqueueOnUsedByChange<T extends KubernetesObject>(
     (key) => references.countUsers(resource, key) > manyUsers,
   );
   return mergeKeys(shared.inWindows(recountMs, clock), others.inWindows(debounceMs, clock));
+}
+
+/** Keys of the objects that gained or lost a user other than an instance. Every kind with the in-use finalizer needs them. */
+export function enqueueOnOtherUserChange<T extends KubernetesObject>(
+  { informers }: Pick<ClusterView, 'informers'>,
+  resource: Resource<T>,
+  clock: Clock,
+): KeyStream {
+  const heldBy = (user: KubernetesObject | undefined): readonly string[] =>
+    (user === undefined ? [] : listHeld(user)).filter(({ kind }) => kind === resource.kind).map(formatKey);
+  const toKeys = (change: InformerChange<KubernetesObject>): readonly string[] =>
+    hasSpecChanged(change)
+      ? [...new Set(heldBy(change.before)).symmetricDifference(new Set(heldBy(change.after)))]
+      : [];
+  return mergeKeys(
+    ...listUserCaches(informers, resource).map((cache) =>
+      relatedKeys(cache, toKeys, { quietMs: debounceMs, clock }),
+    ),
+  );
 }
 
 export interface UnblockingChange<S extends KubernetesObject, T extends KubernetesObject> {

@@ -20,7 +20,7 @@ import { hideDevices, splitHiddenDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-related-objects.ts';
 import { readConfigAndDevices, readOnlyFields, writeConfigAndDevices } from './write-config-and-devices.ts';
-import { buildObject, deleteObject } from '../resources/writes.ts';
+import { buildObject, removeAndWait, requireUnused } from '../resources/writes.ts';
 
 export const profileRoutes: RouteGroup = {
   extensions: ['profile_usedby', 'profiles_all_projects'],
@@ -154,9 +154,10 @@ async function deleteProfile(call: Call): Promise<Reply> {
   ]);
   if (profile.metadata.name === defaultProfile)
     throw new LxdError(403, 'The "default" profile cannot be deleted');
-  // The API would accept the deletion, and defer it until the profile is unused.
-  if (listUsers(profile).length > 0) throw new LxdError(400, 'Profile is currently in use');
-  await deleteObject(call, profiles, profile);
-  await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
+  const inUse = 'Profile is currently in use';
+  // This also counts the instances of projects that share the profile, which refer to their own copies.
+  if (listUsers(profile).length > 0) throw new LxdError(400, inUse);
+  await requireUnused(call, profiles, profile, () => inUse);
+  await removeAndWait(call, profiles, profile);
   return syncResponse();
 }

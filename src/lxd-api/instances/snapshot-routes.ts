@@ -9,7 +9,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { chooseName, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { nowUpperBound } from '../../base/clock.ts';
 import { selectShownSnapshots, toLxdInstance, toLxdSnapshot } from '../../lxd/views/instance-view.ts';
-import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
+import { waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call, StartOperationOptions, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
@@ -17,7 +17,13 @@ import { checkEtag, etagOf } from '../etag.ts';
 import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
-import { createObject, waitUntilReady, deleteAfterFailure, deleteObject } from '../resources/writes.ts';
+import {
+  createObject,
+  waitUntilReady,
+  deleteAfterFailure,
+  deleteObject,
+  requireGone,
+} from '../resources/writes.ts';
 import { diskTimeoutMs, resourcesOf, startInstanceOperation } from './follow.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { readOnlyFields } from './write-config-and-devices.ts';
@@ -164,7 +170,7 @@ async function deleteSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   await deleteObject(call, snapshots, snapshot);
-  return startInstanceOperation(call, instance, 'Deleting snapshot', async (lasting) => {
-    await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
-  });
+  return startInstanceOperation(call, instance, 'Deleting snapshot', (lasting) =>
+    requireGone(lasting, snapshots, snapshot),
+  );
 }

@@ -20,7 +20,14 @@ import { checkName, findObject, getObject, listObjects, requireFreeName } from '
 import { allowsNetwork, listUsableNetworks } from '../own-projects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
-import { buildObject, changeOrRevert, removeAndWait, waitUntilReady, copyAsNewObject } from './writes.ts';
+import {
+  buildObject,
+  changeOrRevert,
+  removeAndWait,
+  waitUntilReady,
+  copyAsNewObject,
+  requireUnused,
+} from './writes.ts';
 import {
   buildNetwork,
   memberSpecificNetworkKeys,
@@ -198,13 +205,7 @@ async function establish(call: Call, draft: Network): Promise<void> {
   });
 }
 
-async function requireUnused(call: Call, network: Network): Promise<void> {
-  const isUplink = (await listObjects(call, networks)).some(
-    ({ spec }) => spec.ovn?.uplink === network.metadata.name,
-  );
-  if (isUplink || viewNetwork(call, network, await listUsedByEntries(call)).used_by.length > 0)
-    throw new LxdError(400, 'The network is currently in use');
-}
+const inUseMessage = (): string => 'The network is currently in use';
 
 /** Renames an unused network by recreating it. The new one is stored first, so that a crash loses no settings. */
 async function renameNetwork(given: Call): Promise<Reply> {
@@ -216,7 +217,7 @@ async function renameNetwork(given: Call): Promise<Reply> {
   await requireFreeName(call, networks, name, `Network "${name}" already exists`);
   if ((await listObjects(call, members)).length > 1)
     throw new LxdError(400, 'A network cannot be renamed in a cluster of several members');
-  await requireUnused(call, network);
+  await requireUnused(call, networks, network, inUseMessage);
   const hasForward = (await listVisibleObjects(call, networkForwards)).some(
     ({ spec }) => spec.network === before,
   );
@@ -251,13 +252,12 @@ async function renameNetwork(given: Call): Promise<Reply> {
   return createdResponse(pathOf(['networks', name]));
 }
 
-/** The API would accept the deletion of a network that is in use, and carry it out later. LXD refuses. */
 async function deleteNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
     return syncResponse();
   const network = await getNetwork(call);
-  await requireUnused(call, network);
+  await requireUnused(call, networks, network, inUseMessage);
   await removeAndWait(call, networks, network);
   for (const forward of await listVisibleObjects(call, networkForwards))
     if (forward.spec.network === name) await removeAndWait(call, networkForwards, forward);

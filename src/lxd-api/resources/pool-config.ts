@@ -82,13 +82,14 @@ export function writePoolConfig(
   const before = toLxdPoolConfig(stored, member);
   const { source = before['source'], ...given } = config;
   if (source !== before['source']) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
-  const hasOneSize = (stored.status?.members ?? []).length <= 1 && findOwnSize(stored, member) === undefined;
+  const ownSize = findOwnSize(stored, member);
+  const hasOneSize =
+    ownSize === undefined && (stored.status?.members ?? []).every(({ name }) => name === member);
   if (member === undefined || hasOneSize) return writeSharedConfig(stored, description, given);
   const { size, ...shared } = given;
-  if (!size && findOwnSize(stored, member) !== undefined)
-    throw new LxdError(400, 'The key "size" of a pool cannot be unset');
   const pool = writeSharedConfig(stored, description, shared);
-  return size && size !== before['size'] ? { ...pool, spec: withMemberSize(pool.spec, member, size) } : pool;
+  const isSame = size ? size === before['size'] : ownSize === undefined;
+  return isSame ? pool : { ...pool, spec: withMemberSize(pool.spec, member, size || undefined) };
 }
 
 function writeSharedConfig(

@@ -7,7 +7,7 @@ import { changeObject, checkName, findObject, getObject, requireFreeName } from 
 import { listUsablePools } from '../own-projects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
-import { buildObject, removeAndWait, waitUntilReady } from './writes.ts';
+import { buildObject, removeAndWait, waitUntilReady, requireUnused } from './writes.ts';
 import {
   changePending,
   clearPending,
@@ -133,14 +133,12 @@ async function createPool(call: Call): Promise<Reply> {
   return createdResponse(pathOf(['storage-pools', name]));
 }
 
-/** The API would accept the deletion of a pool that is in use, and carry it out later. LXD refuses. */
 async function deletePool(call: Call): Promise<Reply> {
   const name = call.param('pool');
   if ((await clearPending(call, 'Pool', name)) && (await findObject(call, storagePools, name)) === undefined)
     return syncResponse();
   const pool = await getPool(call);
-  if ((await readUsers(call))(name).length > 0)
-    throw new LxdError(400, 'The storage pool is currently in use');
+  await requireUnused(call, storagePools, pool, () => 'The storage pool is currently in use');
   await removeAndWait(call, storagePools, pool);
   return syncResponse();
 }

@@ -8,7 +8,9 @@ import type { Call } from '../call.ts';
 import { createOperation, followOperation } from '../instances/follow.ts';
 import { changeObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
-import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
+import { waitUntil } from '../../runtime/wait-for.ts';
+import { findBlockingUsers, type BlockingUsers } from '../../runtime/find-blocking-users.ts';
+import { waitUntilGone } from '../../runtime/wait-until-gone.ts';
 
 /** Builds an object in the project's namespace, or a cluster-scoped one. */
 export function buildObject<T extends KubernetesObject>(
@@ -44,17 +46,36 @@ export async function deleteAfterFailure<T extends KubernetesObject>(
   await deleteObject({ ...call, signal: call.lasting }, resource, object).catch(() => undefined);
 }
 
-/** Returns when the name is free again. */
+/** Returns when the name is free again. Fails with what the deletion waits for, if that lasts. */
 export async function removeAndWait<T extends ObjectWithConditions>(
   call: Call,
   resource: Resource<T>,
   object: T,
 ): Promise<void> {
   await deleteObject(call, resource, object);
-  await waitFor(call, resource, object, ({ metadata, status }) => {
-    const why = findCondition(status, 'InUse')?.message ?? 'it is being deleted';
-    return `${resource.kind} ${metadata.name} still exists: ${why}`;
-  });
+  await requireGone(call, resource, object);
+}
+
+/** Waits for an object that has been deleted. */
+export async function requireGone<T extends ObjectWithConditions>(
+  call: Call,
+  resource: Resource<T>,
+  object: T,
+): Promise<void> {
+  const cause = await waitUntilGone(call, resource, object, { workingMs: 120_000, blockedMs: 15_000 });
+  if (cause !== undefined)
+    throw new LxdError(500, `The deletion of ${resource.kind} ${object.metadata.name} is pending: ${cause}`);
+}
+
+/** Refuses an object that is in use, as LXD does. The API would accept its deletion, and carry it out later. */
+export async function requireUnused<T extends ObjectWithConditions>(
+  call: Call,
+  resource: Resource<T>,
+  object: T,
+  refuse: (blocking: BlockingUsers) => string,
+): Promise<void> {
+  const blocking = await findBlockingUsers(call, resource, object);
+  if (blocking !== undefined) throw new LxdError(400, refuse(blocking));
 }
 
 /** Waits until the current spec is in effect, and fails if the object stalls. */

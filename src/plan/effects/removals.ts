@@ -1,6 +1,6 @@
 // The effects of a deletion that follow from its kind's `x-muster-removal`, and from what needs the object.
 import { namespaces } from '../../api/builtin.ts';
-import { replicators, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { inUseFinalizer } from '../../api/names.ts';
 import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
@@ -41,16 +41,16 @@ export function forecastRemovals(scenario: Scenario): void {
     if (rule?.holds === 'access' && rule.loss !== undefined)
       scenario.note(object, { type: 'Delete', message: `deleted, which revokes ${rule.loss} for good` });
   }
-  // The erasure of a volume already says that it waits.
-  const guarded = deleted.filter(
-    ({ kind, metadata }) => kind !== storageVolumes.kind && hasFinalizer(metadata, inUseFinalizer),
-  );
+  const guarded = deleted.filter(({ metadata }) => hasFinalizer(metadata, inUseFinalizer));
   if (guarded.length === 0) return;
   const needs = indexNeeds(scenario.viewAfter());
   const message =
     'it is in use, so it is deleted only after its last user has left; no new instance can use it';
   for (const object of guarded) {
-    const users = needs.get(keyOfObject(object)) ?? [];
+    // The erasure of a volume already says that it waits for instances.
+    const users = (needs.get(keyOfObject(object)) ?? []).filter(
+      ({ user }) => object.kind !== storageVolumes.kind || user.kind !== instances.kind,
+    );
     if (users.some(({ user, isBlocking }) => isBlocking && isLasting(scenario, user)))
       scenario.note(object, { type: 'Blocked', message });
   }

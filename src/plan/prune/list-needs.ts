@@ -7,7 +7,6 @@ import {
   secrets,
   type RoleBinding,
 } from '../../api/builtin.ts';
-import { instanceProfiles, memberSettings } from '../../api/defaults.ts';
 import type * as types from '../../api/generated/kinds.ts';
 import { referenceFields } from '../../api/generated/references.ts';
 import * as kinds from '../../api/generated/resources.ts';
@@ -30,6 +29,7 @@ import { cephKeysSecret, cephName, usesManagedCeph } from '../../api/storage/cep
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { formatRef, refOf } from '../../manifests/object-ref.ts';
 import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
+import { isBlocking, withDefaultReferences } from '../../api/references/list-held.ts';
 
 type AnyResource = Resource<KubernetesObject>;
 
@@ -104,24 +104,12 @@ const implied = new Map<AnyResource, (object: never, view: StoreView) => readonl
     ],
   ],
   [
-    kinds.instanceSets,
-    ({ metadata, spec }: types.InstanceSet) =>
-      instanceProfiles(spec.template.spec).map((name) => uses(kinds.profiles, { ...metadata, name })),
-  ],
-  [
     kinds.instances,
-    (instance: types.Instance, view) => [
-      ...instanceProfiles(instance.spec).map((name) =>
-        blocks(kinds.profiles, { ...instance.metadata, name }),
-      ),
-      ...listHost(instance, view),
-      ...listFormer(instance, view),
-    ],
+    (instance: types.Instance, view) => [...listHost(instance, view), ...listFormer(instance, view)],
   ],
   [
     kinds.members,
     ({ spec, status }: types.Member) => [
-      ...memberSettings(spec).groups.map((name) => blocks(kinds.clusterGroups, { name })),
       spec.preSharedKeySecret !== undefined &&
         status?.id === undefined &&
         usesSecret(spec.preSharedKeySecret),
@@ -135,17 +123,11 @@ const implied = new Map<AnyResource, (object: never, view: StoreView) => readonl
   ],
   [
     kinds.networks,
-    ({ spec: { acls = [], bgp, ovn } }: types.Network) => [
+    ({ spec: { acls = [], bgp } }: types.Network) => [
       ...acls.map((entry) => uses(kinds.networkACLs, parseKey(keyOfNetworkAcl(entry)))),
-      ovn?.uplink !== undefined && blocks(kinds.networks, { name: ovn.uplink }),
       bgp?.peers.some(({ passwordKey }) => passwordKey !== undefined) === true &&
         usesSecret(bgpPasswordsSecret),
     ],
-  ],
-  [
-    kinds.restrictions,
-    ({ spec }: types.Restriction) =>
-      (spec.clusterGroups ?? []).map((name) => blocks(kinds.clusterGroups, { name })),
   ],
   [kinds.storagePools, (pool: types.StoragePool) => [usesManagedCeph(pool) && ceph]],
   [kinds.storageVolumes, listHost],
@@ -166,12 +148,13 @@ export function indexNeeds(
 }
 
 function listNeeds(resource: AnyResource, object: KubernetesObject, view: StoreView): readonly Need[] {
-  const declared = findReferences(object, isDependency).flatMap(({ field, targets, isOptional }) =>
-    targets.map((target) => ({
-      ...uses(resourceOfKind(target.kind), target),
-      isBlocking: field.deletion === 'block',
-      isOptional,
-    })),
+  const declared = findReferences(withDefaultReferences(object), isDependency).flatMap(
+    ({ field, targets, isOptional }) =>
+      targets.map((target) => ({
+        ...uses(resourceOfKind(target.kind), target),
+        isBlocking: isBlocking(field),
+        isOptional,
+      })),
   );
   // The function is chosen by the object's kind.
   const others = implied.get(resource)?.(object as never, view) ?? [];

@@ -74,6 +74,27 @@ describe('lxd-api: a cluster with the real lxc', function () {
     assert.deepEqual(await read(), spec);
   });
 
+  it("refuses an impossible size for a member's pool, and unsets a size", async () => {
+    await run(
+      'for m in n1 n2; do lxc storage create sized btrfs size=300MiB --target $m; done; lxc storage create sized btrfs',
+    );
+    await fails('lxc storage set sized size=400 --target n2', /write 400MiB/);
+    await run('lxc storage set sized size=400MiB --target n2');
+    assert.equal(await run('lxc storage get sized size --target n2'), '400MiB');
+    await run('lxc storage unset sized size --target n2');
+    const { spec } = (await member().api.get(storagePools, { name: 'sized' }, signal)) ?? {};
+    assert.deepEqual(spec, { driver: 'btrfs', size: '300MiB' });
+    await run('lxc storage delete sized');
+  });
+
+  it('refuses to delete a group that a project names', async () => {
+    await run(
+      'lxc cluster group create blue && lxc project create team -c restricted=true -c restricted.cluster.groups=blue',
+    );
+    await fails('lxc cluster group delete blue', /"blue" is used by project team/);
+    await run('lxc project unset team restricted.cluster.groups && lxc cluster group delete blue');
+  });
+
   it('rolls back a pool that a member cannot create, and keeps its config keys for the next attempt', async () => {
     await run('lxc storage create thin lvm --target n1 && lxc storage create thin lvm --target n2');
     await fails('lxc storage create thin lvm user.a=b', /no driver lvm/);

@@ -53,10 +53,9 @@ describe('api: each reference that the schemas declare', () => {
             assert.match(warn([], { object }), /names .* "old", which does not exist/);
             assert.equal(warn([target], { object }), '');
             assert.equal(warn([], { object }, false), '');
-            const deletion = {
-              stored: target,
-              object: { ...target, metadata: { ...metadata, deletionTimestamp: 'now' } },
-            };
+            const doomed = { ...target, metadata: { ...metadata, deletionTimestamp: 'now' } };
+            assert.match(warn([doomed], { object }), /names .* "old", which is being deleted/);
+            const deletion = { stored: target, object: doomed };
             assert.match(warn([object], deletion), new RegExp(`is used by ${kind} (shop/)?user;`));
             assert.match(warn([object], deletion, false), /is used by objects that you may not read/);
             assert.equal(warn([buildReferrer(kind, field, 'other')], deletion), '');

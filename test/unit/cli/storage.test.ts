@@ -68,6 +68,15 @@ describe('cli: pools and their volumes', () => {
     assert.deepEqual((await clusterApi.list(snapshots, {}, signal)).items, []);
   });
 
+  it('removes the size of a member, also of one that no longer has the pool', async () => {
+    const connection = await open('dir');
+    const { clusterApi, signal } = connection;
+    const spec = { driver: 'btrfs', members: [{ name: 'n2', size: '400' }] };
+    await clusterApi.mergePatch(storagePools, { name: 'p' }, { spec }, {}, signal);
+    await changePool(connection, 'p', ['size='], { target: 'n2' });
+    assert.deepEqual((await clusterApi.get(storagePools, { name: 'p' }, signal))?.spec, { driver: 'btrfs' });
+  });
+
   it('sets and unsets config keys of a volume', async () => {
     const connection = await open('dir');
     const { clusterApi, namespace, signal } = connection;
@@ -102,7 +111,7 @@ describe('cli: pools and their volumes', () => {
     await clusterApi.create(instances, { ...head, kind: 'Instance', spec: { profiles: ['web'] } }, signal);
     await assert.rejects(
       deletePool(connection, 'p'),
-      /used by Instance blue\/web, StorageVolume default\/data;/,
+      /used by Instance blue\/web, Profile blue\/web, StorageVolume default\/data;/,
     );
     assert.ok(await clusterApi.get(storagePools, { name: 'p' }, signal));
   });

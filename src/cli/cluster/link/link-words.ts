@@ -13,6 +13,7 @@ import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
 import { getLink } from './link-access.ts';
 import { linkRules } from '../../../lxd/forms/cluster-forms.ts';
 import { readSetting } from '../../../lxd/translate-config.ts';
+import { deleteObjects } from '../../shared/delete-object.ts';
 
 const columns: readonly Column<ClusterLink>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -81,7 +82,7 @@ async function patchConfig(
 }
 
 export async function deleteLink(connection: ClusterConnection, name: string): Promise<void> {
-  await getLink(connection, name);
-  await connection.clusterApi.delete(clusterLinks, { name }, {}, connection.signal);
-  console.error(`Link ${name} deleted. The other cluster's credentials no longer work here.`);
+  await deleteObjects(connection, clusterLinks, [await getLink(connection, name)], {
+    done: `Link ${name} deleted. The other cluster's credentials no longer work here.`,
+  });
 }

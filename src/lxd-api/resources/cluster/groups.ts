@@ -1,7 +1,8 @@
 import { memberSettings } from '../../../api/defaults.ts';
 import type { ClusterGroup } from '../../../api/generated/cluster-group.ts';
 import type { Member } from '../../../api/generated/member.ts';
-import { clusterGroups, instances, members } from '../../../api/generated/resources.ts';
+import { clusterGroups, instances, members, restrictions } from '../../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../../api/meta.ts';
 import { defaultClusterGroup } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
@@ -11,8 +12,9 @@ import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
-import { createObject, removeAndWait } from '../writes.ts';
+import { createObject, removeAndWait, requireUnused } from '../writes.ts';
 import { listVisibleObjects } from '../users.ts';
+import { formatTruncatedList } from '../../../base/format-truncated-list.ts';
 
 const path = '/cluster/groups/:name';
 
@@ -60,9 +62,11 @@ export const groupRoutes: readonly Route[] = [
     path,
     async handle(call) {
       const group = await getRemovable(call, 'deleted');
-      if (viewGroup(group, await listObjects(call, members)).members.length > 0)
-        throw new LxdError(400, 'Only empty cluster groups can be removed');
-      await requireUntargeted(call, group);
+      await requireUnused(call, clusterGroups, group, ({ users, names }) =>
+        users.some(({ kind }) => kind === members.kind)
+          ? 'Only empty cluster groups can be removed'
+          : `Cluster group "${group.metadata.name}" is used by ${users.length === 0 ? names : formatTruncatedList(users.map(nameUser))}`,
+      );
       await removeAndWait(call, clusterGroups, group);
       return syncResponse();
     },
@@ -79,7 +83,14 @@ async function getRemovable(call: Call, verb: string): Promise<ClusterGroup> {
   return getGroup(call);
 }
 
-/** Throws if an instance targets the group: the API's deletion would wait for it, and cannot be undone. */
+/** LXD's users know a Restriction as the `restricted.*` keys of its project. */
+function nameUser(user: KubernetesObject): string {
+  return user.kind === restrictions.kind
+    ? `project ${user.metadata.namespace ?? ''}`
+    : `${user.kind.toLowerCase()} ${keyOf(user)}`;
+}
+
+/** Throws if an instance targets the group, which a rename would leave without members for a moment. */
 async function requireUntargeted(call: Call, { metadata: { name } }: ClusterGroup): Promise<void> {
   const user = (await listVisibleObjects(call, instances)).find(
     ({ spec }) => spec.placement?.clusterGroup === name,

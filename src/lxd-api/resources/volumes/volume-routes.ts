@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, readProjectName, requireFreeName 
 import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
-import { createObject, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { createObject, removeAndWait, runOperation, waitUntilReady, requireUnused } from '../writes.ts';
 import { listUsedByEntries, usedByOf } from '../users.ts';
 import { createVolume, moveVolume } from './create-volume.ts';
 import {
@@ -226,8 +226,7 @@ async function updateVolume(call: Call, merge: MergeRequestIntoView): Promise<vo
 /** The API would accept the deletion of a volume that is in use, and erase it at the next detach. LXD refuses. */
 async function deleteVolume(call: Call): Promise<Reply> {
   const volume = await getVolume(call);
-  if (viewVolume(volume, await listUsedByEntries(call, listObjects)).used_by.length > 0)
-    throw new LxdError(400, 'The storage volume is still in use');
+  await requireUnused(call, storageVolumes, volume, () => 'The storage volume is still in use');
   await removeAndWait(call, storageVolumes, volume);
   return syncResponse();
 }
