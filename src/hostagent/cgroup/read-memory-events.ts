@@ -21,6 +21,16 @@ export function countOomKills(cgroups: readonly string[]): number {
   return directories.reduce((sum, directory) => sum + readCounter(join(directory, 'memory.oom_control')), 0);
 }
 
+/**
+ * Returns a counter that grows when the cgroup's own limit causes a kill, unlike one in the guest or a shortage on the host.
+ * cgroup v1 only counts how often the limit was reached.
+ */
+export function countOwnLimitHits(cgroups: readonly string[]): number {
+  const read = (file: string): string => readKernelFile(findCgroupFile(cgroups, file) ?? '') ?? '';
+  const events = /^oom (\d+)$/m.exec(read('memory.events.local'))?.[1];
+  return Number(events ?? Number(read('memory.failcnt')) + Number(read('memory.memsw.failcnt')));
+}
+
 /** Returns for how long all processes have waited for memory: in percent of the last minute, and in total. Undefined without PSI. */
 export function readMemoryStall(
   cgroups: readonly string[],

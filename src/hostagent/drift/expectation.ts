@@ -106,9 +106,15 @@ export function expectSysctl(
   family: 'ipv4' | 'ipv6',
   name: string,
   value: number,
+  isWanted?: (text: string) => boolean,
 ): HostExpectation {
   const path = `/proc/sys/net/${family}/conf/${link}/${name}`;
-  return { ...expectFile(`net.${family}.conf.${link}.${name}`, path, `${value}`), link };
+  return { ...expectFile(`net.${family}.conf.${link}.${name}`, path, `${value}`, isWanted), link };
+}
+
+/** Accepts the loose mode too, which systemd sets on each new interface. Without an address, both modes drop every packet. */
+export function expectReversePathFilter(link: string): HostExpectation {
+  return expectSysctl(link, 'ipv4', 'rp_filter', 1, (text) => text !== '0');
 }
 
 /** A missing file counts as met: the kernel lacks the feature, or its interface or cgroup is gone. */

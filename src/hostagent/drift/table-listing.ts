@@ -45,10 +45,11 @@ export function splitListing(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** Returns a digest that ignores the order of chains and sets, and the elements that packets add. */
+/** Returns a digest that ignores the order of chains and sets, the elements that packets add, and the count that newer nft prints of them. */
 export function digestListing(listing: string, { links }: WantedTable): string {
   const blocks = withLoopbackInterfaces(listing, links)
     .replace(/\}$/, '')
+    .replaceAll(/[ \t]+# count \d+$/gm, '')
     .split(/^(?=\t(?:chain|map|set) )/m)
     .map((block) =>
       (/^\t\tflags .*dynamic/m.test(block) ? block.replace(/\s*elements = \{.*?\}/s, '') : block).trim(),

@@ -9,6 +9,7 @@ import {
   expectLink,
   expectMtu,
   expectLinkProperty,
+  expectReversePathFilter,
   expectRoute,
   expectSysctl,
   expectUp,
@@ -325,6 +326,6 @@ function expectSilent(link: string): ExpectationGroup {
   return [
     expectSysctl(link, 'ipv6', 'disable_ipv6', 1),
     expectSysctl(link, 'ipv4', 'arp_ignore', 8),
-    expectSysctl(link, 'ipv4', 'rp_filter', 1),
+    expectReversePathFilter(link),
   ];
 }

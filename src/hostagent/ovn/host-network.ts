@@ -1,5 +1,5 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { type ExpectationGroup, expectSysctl } from '../drift/expectation.ts';
+import { type ExpectationGroup, expectReversePathFilter, expectSysctl } from '../drift/expectation.ts';
 import { enforcedNftTablesOf } from '../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
@@ -17,7 +17,7 @@ export function hostIsolationLines(name: string): readonly string[] {
 export function expectHostIsolation(name: string): ExpectationGroup {
   return [
     expectSysctl(name, 'ipv6', 'disable_ipv6', 1),
-    expectSysctl(name, 'ipv4', 'rp_filter', 1),
+    expectReversePathFilter(name),
     expectSysctl(name, 'ipv4', 'forwarding', 0),
   ];
 }

@@ -68,11 +68,7 @@ export async function checkClock(deps: CheckClockDeps, signal: AbortSignal): Pro
   );
   const offsetMs = findMajorityOffset(answers.flat());
   if (offsetMs !== undefined) clock.confirm(hostMs + offsetMs, startMs);
-  else if (
-    clock.read().trust !== 'trusted' &&
-    answers.flat().length === 0 &&
-    (await clockReferences.isSynchronized())
-  )
+  else if (clock.read().trust !== 'trusted' && (await clockReferences.isSynchronized()))
     clock.confirm(hostMs, startMs);
   else clock.leaveUnconfirmed();
   const isDisputed = offsetMs === undefined && answers.flat().some((one) => Math.abs(one) > toleranceMs);

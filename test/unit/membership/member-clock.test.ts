@@ -4,6 +4,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { nowLowerBound, nowUpperBound, systemClock } from '../../../src/base/clock.ts';
+import { checkClock, type CheckClockDeps } from '../../../src/membership/clock/check-clock.ts';
 import { openMemberClock } from '../../../src/membership/clock/clock-references.ts';
 import { estimateTimeAtStartup, findMajorityOffset } from '../../../src/membership/clock/evaluate-clock.ts';
 import { MemberClock } from '../../../src/membership/clock/member-clock.ts';
@@ -37,6 +38,27 @@ describe("a member's clock", () => {
       assert.deepEqual(read(), [Math.min(0, days), days, Math.max(0, days)]);
       clock.confirm(host.now(), 0);
       assert.deepEqual(read(), [days, days, days]);
+    }
+  });
+
+  it('trusts a synchronized clock after a jump, although the only other member disagrees', async () => {
+    for (const [isSynchronized, want] of [
+      [false, 'ClockJumped'],
+      [true, 'NoMajority'],
+    ] as const) {
+      const deps = {
+        clock: jumpBy(dayMs).clock,
+        config: { id: '1' },
+        dataDir: { root: '/data' },
+        identity: { publicKeySha256: 'own' },
+        random: () => 0,
+        listPeers: () => [{ id: '2' }],
+        clockReferences: {
+          askPeer: () => Promise.resolve(startMs),
+          isSynchronized: () => Promise.resolve(isSynchronized),
+        },
+      } as unknown as CheckClockDeps; // the check reads nothing else
+      assert.equal((await checkClock(deps, new AbortController().signal)).reason, want);
     }
   });
 

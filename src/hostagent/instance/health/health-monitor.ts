@@ -1,6 +1,11 @@
 import type { Clock } from '../../../base/clock.ts';
 import { runAll } from '../../../base/run-all.ts';
-import { countHostOomKills, countOomKills, readMemoryStall } from '../../cgroup/read-memory-events.ts';
+import {
+  countHostOomKills,
+  countOomKills,
+  countOwnLimitHits,
+  readMemoryStall,
+} from '../../cgroup/read-memory-events.ts';
 import { readKernelFile } from '../../exec/read-kernel-file.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
@@ -25,6 +30,8 @@ interface Run {
   /** The device number of the lxcfs that the container has mounted. */
   lxcfs?: string | undefined;
   oom: { readonly sum: number; readonly count: number; readonly hostCount: number; readonly atMs: number };
+  /** As of the last kill. */
+  ownLimit?: { readonly hits: number; readonly isCause: boolean };
   troubles?: readonly HealthProblem[];
   hasOutage?: boolean;
 }
@@ -109,6 +116,10 @@ export class HealthMonitor {
       // On cgroup v1, the sum falls when the guest removes a cgroup.
       const sum = countOomKills(run.cgroups);
       const added = Math.max(0, sum - run.oom.sum);
+      if (added > 0) {
+        const hits = countOwnLimitHits(run.cgroups);
+        run.ownLimit = { hits, isCause: hits > (run.ownLimit?.hits ?? 0) };
+      }
       run.oom = {
         sum,
         count: run.oom.count + added,
@@ -120,6 +131,7 @@ export class HealthMonitor {
     run.troubles = listHealthProblems(
       {
         oomKills: clock.monotonicMs() - run.oom.atMs < oomShownMs ? run.oom.count : 0,
+        isKilledAtOwnLimit: run.ownLimit?.isCause === true,
         stallPercent: readMemoryStall(run.cgroups)?.percent ?? 0,
         memoryLimitBytes: run.spec.limits.memoryBytes,
         spaces: selectUsageByMountPoint(listDiskPaths(run.spec), this.#spaces),

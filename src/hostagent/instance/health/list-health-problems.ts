@@ -7,6 +7,8 @@ import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 export interface HealthReadings {
   /** The OOM kills since its start, or 0 if none of them is recent. */
   readonly oomKills: number;
+  /** Whether the instance's own limit caused the last kill. */
+  readonly isKilledAtOwnLimit: boolean;
   /** See `readMemoryStall`. */
   readonly stallPercent: number;
   readonly memoryLimitBytes: number | undefined;
@@ -37,11 +39,14 @@ export function listHealthProblems(
       ([, { availableBytes, sizeBytes }]) => availableBytes < sizeBytes * freeShare[edgeOf('DiskAlmostFull')],
     )
     .map(([path]) => (path === '/' ? 'its root disk' : `its volume at ${path}`));
+  const cause = vitals.isKilledAtOwnLimit
+    ? limit
+    : 'the last kill came from a shortage on its host, or from a limit inside the instance';
   const troubles: HealthProblem[] = [];
   if (oomKills > 0)
     troubles.push({
       reason: 'OOMKilled',
-      message: `out of memory: the kernel has killed ${oomKills} of its processes; ${limit}`,
+      message: `out of memory: the kernel has killed ${oomKills} of its processes; ${cause}`,
     });
   if (vitals.stallPercent >= stallPercent[edgeOf('MemoryPressure')])
     troubles.push({
