@@ -21,6 +21,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Member {{ $labels.member }} is offline, and was not evacuated.
+      - alert: MusterMemberUnreachable
+        expr: max by (job, member) (muster_cluster_member_unreachable) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Member {{ $labels.member }} sends heartbeats, but the other members cannot connect to it.
       - alert: MusterQuorumAtRisk
         expr: >-
           max by (job) (muster_cluster_voters_online < muster_cluster_voters

@@ -24,7 +24,7 @@ spec:
       additionalPrinterColumns:
         - name: State
           type: string
-          description: Online, Offline, Evacuating, Evacuated, Restoring, Blocked or Leaving.
+          description: Online, Offline, Evacuating, Evacuated, Restoring, Blocked, Leaving, Pending or Unreachable.
           jsonPath: .status.state
         - name: Roles
           type: string
@@ -97,7 +97,8 @@ spec:
                 address:
                   description: >-
                     The host:port at which other members reach it, and clients too unless clientAddresses is set; the usual port
-                    is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard. LXD:
+                    is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard, a multicast
+                    address or another member's. A loopback address works only if all members have one. LXD:
                     cluster.https_address.
                   type: string
                   x-muster-ref: none
@@ -267,9 +268,22 @@ spec:
                     Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances
                     may still be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be
                     powered off. Restoring: its instances are returning. Blocked: online, but its version is incompatible with the
-                    others. Leaving: its Member is being deleted; the message shows what blocks that.
+                    others. Leaving: its Member is being deleted; the message shows what blocks that. Pending: it is declared, and
+                    no host has joined yet. Unreachable: it sends heartbeats and keeps its instances, but the other members cannot
+                    connect to it. Below feature level 7, the former is an absent state, and the latter is Blocked.
                   type: string
-                  enum: [Online, Offline, Evacuating, Evacuated, Restoring, Blocked, Leaving]
+                  enum:
+                    [
+                      Online,
+                      Offline,
+                      Evacuating,
+                      Evacuated,
+                      Restoring,
+                      Blocked,
+                      Leaving,
+                      Pending,
+                      Unreachable,
+                    ]
                 evacuation:
                   description: The remaining work while the member is Evacuating or Restoring.
                   type: object
@@ -776,7 +790,8 @@ spec:
                         x-muster-ref: none
                 conditions:
                   description: >-
-                    Online is True while the leader receives the member's heartbeats. ClockTrusted: the host's clock has not jumped,
+                    Online is True while the leader receives the member's heartbeats. Reachable: the other members can connect
+                    to it (the last result, while it is offline; Unknown if only some can). ClockTrusted: the host's clock has not jumped,
                     or agrees with the majority. NeedsReboot: the host has updates that need
                     a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the
                     memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not

@@ -1,6 +1,7 @@
 import { valueAt } from '../base/json-object.ts';
 import { customResourceDefinitions } from './builtin.ts';
 import { healthyCondition } from './cluster/git.ts';
+import { reachableCondition } from './cluster/member-state.ts';
 import { clockCondition, degradedCondition, type ObjectWithConditions } from './conditions.ts';
 import { failoverCondition } from './link/failover.ts';
 import { musterApiVersion, type Condition, type KubernetesObject } from './meta.ts';
@@ -13,7 +14,7 @@ export interface HealthProblem {
 }
 
 /** These warn about an object that is as its spec says. No commit could clear them, so they must not delay one. */
-const advisories = [degradedCondition, clockCondition, 'DiskPressure', 'Strays'];
+const advisories = [degradedCondition, clockCondition, reachableCondition, 'DiskPressure', 'Strays'];
 
 /** What the spec of a kind can ask for beyond `Ready`. Each is absent or true unless the request is unmet. */
 const requested: Readonly<Record<string, readonly string[]>> = {
@@ -21,6 +22,7 @@ const requested: Readonly<Record<string, readonly string[]>> = {
   ClusterLink: [failoverCondition],
   GitRepository: [healthyCondition],
   Image: ['Replicated'],
+  Member: ['Joined'],
   Network: ['Peered'],
   Profile: ['Resolved'],
   Snapshot: ['VolumesRequested'],

@@ -1,4 +1,5 @@
 import type { Event } from './builtin.ts';
+import { isMemberFailing, isWaitingForHost, memberStateOf } from './cluster/member-state.ts';
 import { findCondition, isTrue, clockCondition, degradedCondition } from './conditions.ts';
 import { createdExpiredReason } from './declared/expired.ts';
 import type { Instance } from './generated/instance.ts';
@@ -230,15 +231,15 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): StatusSummar
 }
 
 function evaluateMember({ status }: Member): StatusSummary {
-  const { state: word = 'Joining', message: reason } = status ?? {};
-  if (word === 'Offline' || word === 'Blocked' || isTrue(status, 'Stalled'))
-    return { tone: 'bad', word, reason };
+  const { state: word, message: reason } = memberStateOf({ status });
+  if (isMemberFailing({ status }) || isTrue(status, 'Stalled')) return { tone: 'bad', word, reason };
+  if (isWaitingForHost({ status })) return { tone: 'idle', word, reason };
   if (word === 'Evacuated') return { tone: 'idle', word };
   if (word !== 'Online') return { tone: 'busy', word, reason };
   if (straysOf({ status }).length > 0)
     return { tone: 'warn', word, reason: 'the host has orphaned instances or volumes' };
   const warning = status?.conditions?.find(
-    (one) => memberWarnings[one.type] === one.status || one.reason === contestedCondition,
+    (one) => memberWarnings[one.type] === one.status || [contestedCondition, 'Disputed'].includes(one.reason),
   );
   return warning === undefined ? { tone: 'good', word } : { tone: 'warn', word, reason: warning.message };
 }

@@ -38,6 +38,7 @@ import { createOvnController } from './ovn/ovn.ts';
 import { createPolicyControllers } from './network-policies.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
+import { ReachabilityMonitor, type MemberProbe } from './reachability.ts';
 import { createRenameController } from './rename.ts';
 import { createRestrictionController } from './restriction.ts';
 import { createSharingController } from './sharing.ts';
@@ -67,6 +68,7 @@ export interface ControllersDeps {
   readonly clusters: TransferClients;
   readonly connectAsRequester: OperationTools['connectAsRequester'];
   readonly database: DatabaseControl;
+  readonly probe: MemberProbe;
   /** Ensures that a join token exists for this name, and returns its Secret. */
   readonly offerJoinToken: (memberName: string, signal: AbortSignal) => Promise<string>;
   readonly preSharedKeys: MemberControl['preSharedKeys'];
@@ -115,8 +117,14 @@ export function createControllers(deps: ControllersDeps): Controllers {
     deps.compileExpression,
   );
   const fenceAgents = createFenceAgents(clusterApi, deps.runHook);
+  const reachability = new ReachabilityMonitor(
+    clusterView,
+    { probe: deps.probe, departures: database.departures, memberName },
+    tools,
+  );
   const controllers = [
-    createRoleController(clusterView, database, tools),
+    reachability.controller,
+    createRoleController(clusterView, database, tools, (name) => reachability.isFailing(name)),
     createClusterController(
       clusterView,
       { clusterId, authority, leaderLevel: deps.leaderLevel, departures: database.departures },
@@ -130,6 +138,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
         preSharedKeys: deps.preSharedKeys,
         revokeJoinTokens,
         isColdStart,
+        reachability,
       },
       tools,
     ),

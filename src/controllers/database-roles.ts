@@ -1,9 +1,11 @@
 import { memberSettings } from '../api/defaults.ts';
+import { memberStateOf } from '../api/cluster/member-state.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Clock } from '../base/clock.ts';
 import { alignTimer } from '../base/align-timer.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
+import { findUnreachableMessage, isUnproven } from '../reconcilers/member/reachable.ts';
 import type { RoleHolder } from '../reconcilers/member/role-view.ts';
 import { nextRoleChange, type RoleChange } from '../reconcilers/member/roles.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
@@ -26,6 +28,7 @@ export function createRoleController(
   clusterView: ClusterView,
   database: DatabaseControl,
   tools: ControllerTools,
+  isProbeFailing: (member: string) => boolean = () => false,
 ): Controller {
   const { clock, logger, random } = tools;
   const passedOver = new Map<string, number>();
@@ -58,6 +61,8 @@ export function createRoleController(
   function isPassedOver(name: string): boolean {
     // Skip a silent member: a call to it would block all other role changes until it times out.
     if (clusterView.database.silenceOf(name).ms > memberSilenceThresholdMs) return true;
+    const member = clusterView.informers.members.get(name);
+    if (isProbeFailing(name) || (member !== undefined && isUnproven(member))) return true;
     return (passedOver.get(name) ?? -Infinity) > clock.monotonicMs();
   }
 
@@ -155,7 +160,7 @@ function subscribeToReasons(
 ): readonly (() => void)[] {
   const unsubscribe = informers.members.subscribe(({ before, after }) => {
     const isWanted = before?.metadata.generation !== after?.metadata.generation;
-    if (isWanted || before?.status?.state !== after?.status?.state) look();
+    if (isWanted || memberStateOf(before ?? {}).state !== memberStateOf(after ?? {}).state) look();
   });
   return [unsubscribe, database.subscribe(look), database.departures.subscribe(look)];
 }
@@ -168,11 +173,14 @@ function holderOf(
 ): RoleHolder {
   const member = clusterView.informers.members.get(name);
   const { evacuated, roles, failureDomain } = memberSettings(member?.spec ?? { address: '' });
+  const isHeard = isOnlineNow(name, member, clusterView);
+  const isUnreachable = isHeard && member !== undefined && findUnreachableMessage(member) !== undefined;
   return {
     name,
     role,
     isLeader,
-    isOnline: isOnlineNow(name, member, clusterView),
+    isOnline: isHeard && !isUnreachable,
+    isUnreachable,
     ...standing,
     isEvacuated: evacuated || (member !== undefined && isDeleting(member.metadata)),
     isControlPlane: roles.includes('control-plane'),

@@ -1,4 +1,5 @@
 import { isApiError } from '../api/api-error.ts';
+import { memberStateOf } from '../api/cluster/member-state.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { PlacementGroup } from '../api/generated/placement-group.ts';
 import { instances as resource } from '../api/generated/resources.ts';
@@ -105,7 +106,9 @@ export function createMaintenanceController(clusterView: ClusterView, tools: Con
   const keys = mergeKeys(
     debouncedKeys(
       members,
-      (change) => hasSpecChanged(change) || change.before?.status?.state !== change.after?.status?.state,
+      (change) =>
+        hasSpecChanged(change) ||
+        memberStateOf(change.before ?? {}).state !== memberStateOf(change.after ?? {}).state,
       evacuations,
       window,
     ),

@@ -1,6 +1,7 @@
 import { hasFeature } from '../api/cluster/features.ts';
 import { findShutdown } from '../api/cluster/shutdown.ts';
-import { isTrue } from '../api/conditions.ts';
+import { isMemberIn, reachableCondition } from '../api/cluster/member-state.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
 import { coldStartGraceMs } from '../api/defaults.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members as resource } from '../api/generated/resources.ts';
@@ -24,6 +25,7 @@ import {
   type JoinTokenStepDeps,
 } from '../reconcilers/member/joined.ts';
 import { onlineConditionStep, type OnlineDeps, summarizeMember } from '../reconcilers/member/online.ts';
+import { reachableConditionStep, type ReachableDeps } from '../reconcilers/member/reachable.ts';
 import {
   memberFinalizerStep,
   memberRemovalStep,
@@ -47,10 +49,12 @@ type MemberDeps = ExpectedAbsenceDeps &
   JoinTokenStepDeps &
   MemberFinalizerDeps &
   OnlineDeps &
+  ReachableDeps &
   RemovalDeps;
 
 export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly isColdStart: boolean;
+  readonly reachability: ReachableDeps;
   readonly offerJoinToken: JoinTokenStepDeps['offerToken'];
   readonly preSharedKeys: JoinTokenStepDeps['preSharedKeys'];
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
@@ -79,6 +83,8 @@ export function createMemberController(
     nowMs: () => clock.now(),
     offlineThresholdMs: () => settings().offlineThresholdSeconds * 1_000,
     silenceOf: database.silenceOf,
+    reachabilityOf: control.reachability.reachabilityOf,
+    probeNow: control.reachability.probeNow,
     isColdStart: control.isColdStart,
     coldStartMs: () => coldStartGraceMs(clusters.get(clusterName)),
     isShuttingDown: () => findShutdown(clusters.get(clusterName)) !== undefined,
@@ -111,6 +117,7 @@ export function createMemberController(
         joinTokenStep,
         evacuationProgressStep,
         expectedAbsenceStep,
+        reachableConditionStep,
         onlineConditionStep,
         databaseRoleStep,
         instanceCountStep,
@@ -150,13 +157,16 @@ export function createMemberController(
 }
 
 /** Whether the Member's status differs from the leader's in-memory state. */
-function isShownWrongly({ metadata: { name }, status }: Member, deps: MemberDeps): boolean {
+function isShownWrongly({ metadata, status }: Member, deps: MemberDeps): boolean {
+  const { name } = metadata;
   const { ms, isHeard } = deps.silenceOf(name);
   const isSilent = ms >= deps.offlineThresholdMs();
   const isShownOnline = isTrue(status, 'Online');
   const isShownLeading = status?.roles?.includes('database-leader') === true;
   const node = deps.nodeOf(name);
+  const probed = isDeleting(metadata) ? undefined : deps.reachabilityOf(name);
   return (
+    (probed !== undefined && probed.reason !== findCondition(status, reachableCondition)?.reason) ||
     (isSilent && isShownOnline) ||
     (isHeard && !isSilent && (!isShownOnline || status?.awaitedSince !== undefined)) ||
     (node !== undefined && isShownOnline && status?.follows !== deps.upstreamOf?.(name)) ||
@@ -169,6 +179,6 @@ function isRecent({ metadata, status }: Member, nowMs: number): boolean {
   return changed === undefined || nowMs - Date.parse(changed) < recentMs;
 }
 
-function isUnsettled({ metadata, status }: Member): boolean {
-  return isDeleting(metadata) || status?.state !== 'Online' || !isTrue(status, 'Online');
+function isUnsettled(member: Member): boolean {
+  return isDeleting(member.metadata) || !isMemberIn(member, 'Online') || !isTrue(member.status, 'Online');
 }

@@ -5,7 +5,7 @@ export type Outcome =
       readonly reason?: string;
       readonly message?: string;
       /** `False` for an end state that is as valid as any other, such as an Offline member or an unused image. */
-      readonly status?: 'False' | 'True';
+      readonly status?: 'False' | 'True' | 'Unknown';
     }
   /** No event will signal the awaited change, so the object is requeued after a delay. */
   | {

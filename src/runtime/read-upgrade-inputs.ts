@@ -1,4 +1,5 @@
 import type { UpgradeInputs } from '../api/cluster/upgrade.ts';
+import { listJoinedMembers } from '../api/cluster/member-state.ts';
 import { findShutdown } from '../api/cluster/shutdown.ts';
 import { cephClusters, clusters, members, storagePools } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
@@ -16,7 +17,7 @@ export async function readUpgradeInputs(
     clusterApi.get(clusters, { name: clusterName }, signal),
   ]);
   return {
-    members: all.items,
+    members: listJoinedMembers(all.items),
     storage: [...cephs.items, ...pools.items],
     isShuttingDown: findShutdown(cluster) !== undefined,
   };

@@ -1,5 +1,5 @@
 import { events } from '../../src/api/builtin.ts';
-import { listJoinedMembers } from '../../src/api/cluster/upgrade-hold.ts';
+import { isMemberIn, listJoinedMembers } from '../../src/api/cluster/member-state.ts';
 import { withoutWitnesses } from '../../src/api/cluster/witness.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import type { Member } from '../../src/api/generated/member.ts';
@@ -91,10 +91,14 @@ function sumUp(
     return { tone: 'bad', text: 'The cluster has no quorum. Showing the last known state.' };
   const away = all.filter((one) => statusSummaryOf(one).tone === 'bad').length;
   const online = listJoinedMembers(all).filter((one) => statusSummaryOf(one).tone !== 'bad').length;
+  const pending = all.filter((one) => isMemberIn(one, 'Pending')).length;
   const running = placed.filter(({ status }) => status?.state === 'Running').length;
   const open = problems.value.length;
   const parts = [
-    ...(all.length === 0 ? [] : [`${online.toLocaleString('en')}/${count(all.length, 'member')} online`]),
+    ...(all.length === 0
+      ? []
+      : [`${online.toLocaleString('en')}/${count(all.length - pending, 'member')} online`]),
+    ...(pending === 0 ? [] : [`${pending.toLocaleString('en')} pending`]),
     `${running.toLocaleString('en')}/${count(placed.length, 'instance')} running`,
   ];
   const verdict = open === 0 ? 'No problems' : count(open, 'problem');

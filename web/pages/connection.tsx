@@ -2,6 +2,7 @@ import { computed } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
 import { clientAddressOf } from '../../src/api/cluster/client-address.ts';
+import { isMemberIn } from '../../src/api/cluster/member-state.ts';
 import { isSimulated } from '../../src/api/cluster/simulated.ts';
 import { members } from '../../src/api/generated/resources.ts';
 import { listObjects, staleSinceMs } from '../api/objects.ts';
@@ -55,7 +56,7 @@ export function Banner() {
   if (silentSinceMs.value !== undefined) {
     const others = isForwarded
       ? []
-      : known.filter(({ metadata, status }) => metadata.name !== member && status?.state === 'Online');
+      : known.filter((one) => one.metadata.name !== member && isMemberIn(one, 'Online'));
     return (
       <p class="notice bad banner" role="alert">
         {isForwarded ? 'No member is responding, or “muster ui” has exited.' : `${member} is not responding.`}{' '}

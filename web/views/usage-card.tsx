@@ -30,7 +30,7 @@ export const usageColumns: readonly Column<KubernetesObject>[] = [
 /** The usage of an instance or a member. The member holds the samples, so there are none while it is offline. */
 export function UsageCard({ object }: { readonly object: KubernetesObject }) {
   const isPlaced = object.kind !== 'Instance' || valueAt(object, ['status', 'member']) !== undefined;
-  if (!isPlaced || ['Unknown', 'Offline', 'Joining', 'Deleting'].includes(statusSummaryOf(object).word))
+  if (!isPlaced || ['Unknown', 'Offline', 'Pending', 'Deleting'].includes(statusSummaryOf(object).word))
     return null;
   const { value, error } = historyOf(object);
   const now = usageOf(object);

@@ -28,6 +28,7 @@ const features = {
     level: 6,
     summary: 'snapshots, copies, exports and rollbacks of an instance with its volumes',
   },
+  memberStates: { level: 7, summary: 'the member states Pending and Unreachable' },
   standbyChecks: { level: 7, summary: 'checking that a standby copy exists before a healing' },
 } as const;
 

@@ -5,6 +5,7 @@ import type { Cluster } from '../generated/cluster.ts';
 import type { Member, MemberStatusFeatureLevels } from '../generated/member.ts';
 import { finishUpgradeCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
 import { listFeaturesBetween } from './features.ts';
+import { listJoinedMembers } from './member-state.ts';
 
 const defaultHoldHours = 7 * 24;
 
@@ -19,11 +20,6 @@ export interface UpgradeHold {
   /** When the period ends. Undefined while a member is outdated, or if the period is unlimited. */
   readonly untilMs: number | undefined;
   readonly message: string;
-}
-
-/** Leaves out Members without a host: those that are only declared, and those that a cluster restore left behind. */
-export function listJoinedMembers(members: readonly Member[]): readonly Member[] {
-  return members.filter(({ status }) => status?.id !== undefined || isTrue(status, 'Online'));
 }
 
 /** Returns 0 for a member that has not reported yet, because it could run any release. */

@@ -1,4 +1,5 @@
 import { findCondition, isTrue, type ObjectWithConditions } from '../conditions.ts';
+import { isMemberIn, memberStateOf } from './member-state.ts';
 import type { Member } from '../generated/member.ts';
 import { withoutWitnesses, isWitness } from './witness.ts';
 
@@ -6,6 +7,7 @@ import { withoutWitnesses, isWitness } from './witness.ts';
 export const needsRebootCondition = 'NeedsReboot';
 
 export interface UpgradeInputs {
+  /** Those that have joined. */
   readonly members: readonly Member[];
   /** The StoragePools and the CephCluster. */
   readonly storage: readonly ObjectWithConditions[];
@@ -21,11 +23,11 @@ export function findUpgradeObstacle(
   if (isShuttingDown === true) return 'the cluster is being shut down';
   const away = members.find(({ status }) => !isTrue(status, 'Online'));
   const others = members.filter(({ metadata }) => metadata.name !== current);
-  const busy = others.find(({ spec, status }) => spec.evacuated === true || status?.state !== 'Online');
+  const busy = others.find((one) => one.spec.evacuated === true || !isMemberIn(one, 'Online'));
   const sick = storage.find(({ status }) => !isTrue(status, 'Healthy'));
   return (
     (away && `member ${away.metadata.name} is not online`) ??
-    (busy && `member ${busy.metadata.name} is not in service: ${busy.status?.message ?? ''}`) ??
+    (busy && `member ${busy.metadata.name} is not in service: ${memberStateOf(busy).message}`) ??
     (sick &&
       `${sick.kind} ${sick.metadata.name} is not healthy: ${findCondition(sick.status, 'Healthy')?.message ?? 'it has no status'}`)
   );

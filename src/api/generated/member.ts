@@ -16,7 +16,7 @@ export interface Member {
  */
 export interface MemberSpec {
   /**
-   * The host:port at which other members reach it, and clients too unless clientAddresses is set; the usual port is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard. LXD: cluster.https_address.
+   * The host:port at which other members reach it, and clients too unless clientAddresses is set; the usual port is 8443. The host is a DNS name, an IPv4 address, or an IPv6 address in brackets, but never a wildcard, a multicast address or another member's. A loopback address works only if all members have one. LXD: cluster.https_address.
    */
   address: string;
   /**
@@ -126,10 +126,21 @@ export interface MemberStatus {
    */
   id?: string | undefined;
   /**
-   * Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances may still be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be powered off. Restoring: its instances are returning. Blocked: online, but its version is incompatible with the others. Leaving: its Member is being deleted; the message shows what blocks that.
+   * Online: its heartbeat is current. Offline: no heartbeat for longer than the offline threshold; its instances may still be running. Evacuating: its instances and roles are leaving. Evacuated: out of service, and may be powered off. Restoring: its instances are returning. Blocked: online, but its version is incompatible with the others. Leaving: its Member is being deleted; the message shows what blocks that. Pending: it is declared, and no host has joined yet. Unreachable: it sends heartbeats and keeps its instances, but the other members cannot connect to it. Below feature level 7, the former is an absent state, and the latter is Blocked.
    */
   state?:
-    ('Online' | 'Offline' | 'Evacuating' | 'Evacuated' | 'Restoring' | 'Blocked' | 'Leaving') | undefined;
+    | (
+        | 'Online'
+        | 'Offline'
+        | 'Evacuating'
+        | 'Evacuated'
+        | 'Restoring'
+        | 'Blocked'
+        | 'Leaving'
+        | 'Pending'
+        | 'Unreachable'
+      )
+    | undefined;
   evacuation?: MemberStatusEvacuation | undefined;
   /**
    * The member's actual address while it cannot move to spec.address; otherwise absent. The Listening condition reports the cause.
@@ -248,7 +259,7 @@ export interface MemberStatus {
    */
   strays?: MemberStatusStray[] | undefined;
   /**
-   * Online is True while the leader receives the member's heartbeats. ClockTrusted: the host's clock has not jumped, or agrees with the majority. NeedsReboot: the host has updates that need a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file in one of the member's manifests directories was not applied, or has a warning. Simulated: the member's instances, disks and networks are not real (absent on a real member).
+   * Online is True while the leader receives the member's heartbeats. Reachable: the other members can connect to it (the last result, while it is offline; Unknown if only some can). ClockTrusted: the host's clock has not jumped, or agrees with the majority. NeedsReboot: the host has updates that need a reboot. DiskPressure: the database's disk is nearly full. InstancesBounded: instances cannot use up the memory and processes that the host needs. Strays: the host has instances or volumes that the cluster does not expect there (Unknown after a database recovery, until the host has listed them). SysctlsSufficient, KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file in one of the member's manifests directories was not applied, or has a warning. Simulated: the member's instances, disks and networks are not real (absent on a real member).
    */
   conditions?: Condition[] | undefined;
 }

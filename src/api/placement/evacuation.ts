@@ -1,4 +1,5 @@
 import { isTrue } from '../conditions.ts';
+import { isMemberIn } from '../cluster/member-state.ts';
 import { instanceProfiles, memberSettings } from '../defaults.ts';
 import type { Instance, InstanceSpec, InstanceStatusEvacuation } from '../generated/instance.ts';
 import type { Member } from '../generated/member.ts';
@@ -71,7 +72,7 @@ export const controlPlaneMin = 3;
  * offline voters keep theirs, so the remaining members that can vote must outnumber the offline voters.
  */
 export function evaluateQuorum(name: string, members: readonly Member[]): QuorumVerdict {
-  const isOnline = ({ status }: Member): boolean => isTrue(status, 'Online');
+  const isOnline = (one: Member): boolean => isTrue(one.status, 'Online') && !isMemberIn(one, 'Unreachable');
   const isVoter = ({ status }: Member): boolean => status?.databaseRole === 'voter';
   const isControlPlane = ({ spec }: Member): boolean => memberSettings(spec).roles.includes('control-plane');
   const mayAllVote = members.filter(isControlPlane).length < controlPlaneMin;

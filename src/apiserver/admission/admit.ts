@@ -30,6 +30,7 @@ import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitReservedMetadata } from './marks.ts';
+import { admitMemberAddress } from './member-address.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
 import { sanitizeStatusMessages } from './messages.ts';
@@ -132,6 +133,7 @@ const rules: readonly AdmissionRule[] = [
   admitSharing,
   admitReservedMetadata,
   admitMemberChange,
+  admitMemberAddress,
   admitEvacuation,
   admitWitnessRole,
   admitWorkloadOnWitness,

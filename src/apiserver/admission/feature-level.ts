@@ -222,6 +222,7 @@ export const gatedFields: readonly GatedField[] = [
   [7, gitRepositories, 'spec', 'decryptionSecretName'],
   [7, gitRepositories, 'spec', 'dependsOn'],
   [7, members, 'spec', 'preSharedKeySecret'],
+  [7, members, 'status', 'state', /^(Pending|Unreachable)$/],
   [7, clusterLinks, 'spec', 'preSharedKeySecret'],
   [7, placementGroups, 'spec', 'autoRepair'],
 ];

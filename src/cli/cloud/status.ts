@@ -1,4 +1,5 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
+import { isMemberIn, memberStateOf } from '../../api/cluster/member-state.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { cloudObjectNames } from '../../api/names.ts';
 import { formatTable } from '../../base/format-table.ts';
@@ -14,9 +15,14 @@ export async function printCloud(connection: ClusterConnection): Promise<void> {
   const { members, ceph, cephDisks, pools, networks } = objects;
   const findings: readonly Finding[] = [
     ...members
-      .filter(({ status }) => !isTrue(status, 'Online'))
+      .filter((one) => !isTrue(one.status, 'Online') && !isMemberIn(one, 'Pending'))
       .map(({ metadata: { name } }) =>
         bad(`member ${name}`, 'is offline', `start it, or "muster cloud remove ${name}"`),
+      ),
+    ...members
+      .filter((one) => isMemberIn(one, 'Unreachable'))
+      .map((one) =>
+        bad(`member ${one.metadata.name}`, memberStateOf(one).message, 'open its port to the other members'),
       ),
     ...evaluateCeph(ceph, cephDisks, members.length),
     ...listCloudObjects({ members, pools, networks, ceph: undefined, cephDisks: [] }).map(
@@ -59,7 +65,7 @@ function describeMember(
   const { chassis, database } = status?.ovn ?? {};
   return [
     name,
-    status?.state,
+    memberStateOf({ status }).state,
     spec.address,
     part?.state === 'Created' ? part.source : part?.state,
     disks.length === 0 ? undefined : `${up.length} of ${disks.length}`,

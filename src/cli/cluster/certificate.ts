@@ -1,4 +1,5 @@
 import { secrets } from '../../api/builtin.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
@@ -91,8 +92,8 @@ function describeAwaited(awaited: readonly Member[]): string {
   return `not every member serves the certificate after ${shownMs / 1_000} s: ${told.join(', ')}`;
 }
 
-function isOnline({ status }: Member): boolean {
-  return status?.state === 'Online';
+function isOnline(member: Member): boolean {
+  return isMemberIn(member, 'Online');
 }
 
 function isShownBy({ status }: Member, fingerprint: string): boolean {

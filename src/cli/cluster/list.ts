@@ -1,4 +1,5 @@
 import { clusters, members } from '../../api/generated/resources.ts';
+import { memberStateOf } from '../../api/cluster/member-state.ts';
 import { clusterName } from '../../api/names.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createListCommand } from '../shared/list-command.ts';
@@ -37,11 +38,11 @@ export const memberColumns: readonly Column<Member>[] = [
   { title: 'ARCHITECTURE', cell: ({ status }) => status?.architecture },
   { title: 'FAILURE DOMAIN', cell: ({ spec }) => memberSettings(spec).failureDomain },
   { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
-  { title: 'STATE', cell: ({ status }) => status?.state ?? 'Unknown' },
+  { title: 'STATE', cell: (member) => memberStateOf(member).state },
   {
     title: 'MESSAGE',
     cell: ({ status }) =>
-      `${status?.message ?? ''}${isTrue(status, needsRebootCondition) ? '; needs a reboot' : ''}`,
+      `${memberStateOf({ status }).message}${isTrue(status, needsRebootCondition) ? '; needs a reboot' : ''}`,
   },
 ];
 

@@ -1,4 +1,11 @@
 import { rotationCondition, memberRotationCondition } from '../../api/cluster/authority.ts';
+import {
+  isMemberFailing,
+  isWaitingForHost,
+  memberStateOf,
+  reachableCondition,
+  withoutPending,
+} from '../../api/cluster/member-state.ts';
 import { withoutWitnesses } from '../../api/cluster/witness.ts';
 import {
   findCondition,
@@ -73,6 +80,7 @@ export const quorumHelp =
 
 export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
   if (reading.lacksQuorum === true) return evaluateWithoutQuorum(reading);
+  const hosts = withoutWitnesses(withoutPending(reading.members));
   const findings = [
     evaluateQuorum(reading),
     ...evaluateWitnesses(reading.members),
@@ -83,8 +91,8 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
     ...reading.members.flatMap(evaluateAddresses),
     ...reading.members.flatMap(evaluateStrays),
     ...reading.members.flatMap(evaluateManifests),
-    ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], withoutWitnesses(reading.members).length),
-    ...evaluateZfs(reading.pools ?? [], withoutWitnesses(reading.members)),
+    ...evaluateCeph(reading.ceph, reading.cephDisks ?? [], hosts.length),
+    ...evaluateZfs(reading.pools ?? [], hosts),
     ...evaluateEncryption(reading.members, reading.pools ?? []),
     ...evaluateNetworks(reading.networks ?? []),
     ...(reading.replicators ?? []).flatMap(evaluateReplicator),
@@ -129,7 +137,7 @@ function evaluateQuorum({ cluster, members }: ClusterFacts): Finding {
     const help = 'a member that has just started needs a moment; if this lasts, read the log of musterd';
     return (online.length === 0 ? bad : warning)('database', message, help);
   }
-  if (survives >= 1 || members.length < 3) return good('database', message);
+  if (survives >= 1 || withoutPending(members).length < 3) return good('database', message);
   const help = 'bring the offline or evacuated voters back: losing one more stops all writes';
   return warning('database', message, help);
 }
@@ -163,25 +171,33 @@ function evaluateAcme({ cluster }: ClusterFacts): readonly Finding[] {
   return [warning('ACME', condition.message, 'kubectl describe cluster cluster')];
 }
 
-function evaluateMember({ metadata: { name }, status }: Member, reading: ClusterFacts): Finding {
+function evaluateMember(member: Member, reading: ClusterFacts): Finding {
+  const { name } = member.metadata;
   const subject = `member ${name}`;
-  const state = status?.state ?? 'Unknown';
+  const { state, message } = memberStateOf(member);
+  const summary = `${state}: ${message}`;
+  const describe = `kubectl describe member ${name}`;
   const problem = reading.unreachable.get(name);
-  if (state === 'Offline' || state === 'Blocked' || state === 'Unknown') {
+  const probed = findCondition(member.status, reachableCondition);
+  if (state === 'Pending')
+    return isWaitingForHost(member) ? good(subject, summary) : warning(subject, summary, describe);
+  if (state === 'Offline') return bad(subject, summary, `read the log of musterd on ${name}`);
+  if (isMemberFailing(member)) {
     const help =
-      state === 'Blocked'
-        ? 'its message names the release that it needs'
-        : `read the log of musterd on ${name}`;
-    return bad(subject, `${state}: ${status?.message ?? 'it has no status'}`, help);
+      probed?.status === 'False'
+        ? 'open its port to the other members'
+        : 'its message names the release that it needs';
+    return bad(subject, summary, help);
   }
   if (state === 'Leaving') {
     const help = `delete what is still on it, or discard that with "muster cluster remove --force ${name}"`;
-    return warning(subject, `Leaving: ${status?.message ?? ''}`, help);
+    return warning(subject, summary, help);
   }
+  if (probed?.reason === 'Disputed') return warning(subject, `${state}; ${probed.message}`, describe);
   if (problem !== undefined) {
     return warning(
       subject,
-      `Online, but unreachable from here: ${problem}`,
+      `${state}, but unreachable from here: ${problem}`,
       'allow this host to reach its port',
     );
   }
@@ -194,7 +210,7 @@ function evaluateMember({ metadata: { name }, status }: Member, reading: Cluster
       'run a time service (chrony, systemd-timesyncd)',
     );
   }
-  return good(subject, `${state}: ${status?.message ?? ''}`);
+  return good(subject, summary);
 }
 
 function evaluateDisk({ metadata: { name }, status }: Member): readonly Finding[] {

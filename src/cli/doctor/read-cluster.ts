@@ -1,5 +1,6 @@
 import { request } from 'node:https';
 import { isApiError } from '../../api/api-error.ts';
+import { withoutPending } from '../../api/cluster/member-state.ts';
 import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { isKeptExpired } from '../../api/declared/expired.ts';
@@ -68,7 +69,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   );
   const [lacksQuorum, ...clocks] = await Promise.all([
     isWithoutQuorum(connection),
-    ...foundMembers.items.map((member) => askForTime(member, connection)),
+    ...withoutPending(foundMembers.items).map((member) => askForTime(member, connection)),
   ]);
   return {
     lacksQuorum,

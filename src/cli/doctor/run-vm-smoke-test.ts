@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { findCondition, isTrue } from '../../api/conditions.ts';
+import { isMemberFailing } from '../../api/cluster/member-state.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { instances } from '../../api/generated/resources.ts';
@@ -32,6 +33,7 @@ const leastRounds = 5;
 export function chooseMembers(members: readonly Member[], ownName?: string): readonly Member[] {
   const able = members
     .filter(({ spec, status }) => status?.virtualMachines && isTrue(status, 'Online') && !spec.evacuated)
+    .filter((member) => !isMemberFailing(member))
     .toSorted(
       (a, b) => Number(b.status?.virtualMachines === 'kvm') - Number(a.status?.virtualMachines === 'kvm'),
     );

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { members } from '../../api/generated/resources.ts';
+import { isMemberIn, memberStateOf } from '../../api/cluster/member-state.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { kubeconfigHandoverPort, offerKubeconfig } from './kubeconfig-handover.ts';
@@ -29,7 +30,7 @@ export async function listHosts(connection: ClusterConnection, { output }: Outpu
         source,
         place,
         machine,
-        state: status?.state ?? 'NotJoined',
+        state: isMemberIn({ status }, 'Pending') ? 'NotJoined' : memberStateOf({ status }).state,
         address: spec?.address,
         failureDomain: spec?.failureDomain,
       },

@@ -1,4 +1,5 @@
 import { secrets } from '../../api/builtin.ts';
+import { isMemberFailing, isMemberIn, memberStateOf } from '../../api/cluster/member-state.ts';
 import { encodeJoinToken } from '../../api/formats/join-token.ts';
 import { members } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -27,8 +28,8 @@ export function createJoinGoal(
     async findMissing() {
       const member = await getMember();
       if (member === undefined) return '';
-      const state = member.status?.state ?? 'Offline';
-      return ['Offline', 'Blocked', 'Leaving'].includes(state) ? `it has joined, and is ${state}` : undefined;
+      const isMissing = isMemberFailing(member) || isMemberIn(member, 'Pending', 'Leaving');
+      return isMissing ? `it has joined, and is ${memberStateOf(member).state}` : undefined;
     },
     isUnderway: async () => (await getMember()) !== undefined,
     forget: () => forgetHost(connection, host),

@@ -1,6 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isApiError } from '../../api/api-error.ts';
+import { isMemberIn, memberStateOf } from '../../api/cluster/member-state.ts';
 import { members, storagePools } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
@@ -170,8 +171,11 @@ function listPending({ objects, trustPassword, maasServer }: BootstrapPlan): rea
 function findStartupProblem(name: string, dataDir: string): Promise<string | undefined> {
   return withCluster(kubeconfigOf(dataDir), async ({ clusterApi, signal }) => {
     const member = await clusterApi.get(members, { name }, signal);
-    if (member?.status?.state === 'Online') return undefined;
-    return member === undefined ? 'it has no Member object yet' : 'it is not Online yet';
+    if (isMemberIn(member, 'Online')) return undefined;
+    if (member === undefined) return 'it has no Member object yet';
+    return isMemberIn(member, 'Unreachable', 'Blocked')
+      ? memberStateOf(member).message
+      : 'it is not Online yet';
   }).catch((error: unknown) => {
     if (!isApiError(error)) throw error;
     return describeError(error);

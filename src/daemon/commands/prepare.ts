@@ -1,6 +1,8 @@
+import { findMemberAddressProblem } from '../../api/cluster/member-address.ts';
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
+import { listLocalSubnets } from '../../membership/addresses/read-address-facts.ts';
 import { isWildcard, requireAddress } from '../../membership/client/address.ts';
 import { readConfig, type MemberConfig } from '../../membership/files/config.ts';
 import { createDataDir, describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
@@ -47,6 +49,8 @@ export async function prepareMember(
       `other members cannot connect to ${address}; give this host's own address, and use --listen for the wildcard`,
     );
   }
+  const addressProblem = findMemberAddressProblem(address, { others: [], subnets: listLocalSubnets() });
+  if (addressProblem !== undefined) throw new OperatorError(addressProblem);
   const dataDir = describeDataDir(directory);
   await refuseLockedDataDir(dataDir.root);
   await createDataDir(dataDir);

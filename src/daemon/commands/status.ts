@@ -1,4 +1,5 @@
 import { members } from '../../api/generated/resources.ts';
+import { memberStateOf } from '../../api/cluster/member-state.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
@@ -41,7 +42,7 @@ async function askApi(dataDir: DataDir): Promise<Pick<Status, 'members' | 'probl
 }
 
 function summarize({ metadata, status }: Member) {
-  return { name: metadata.name, state: status?.state ?? 'Unknown', roles: status?.roles ?? [] };
+  return { name: metadata.name, state: memberStateOf({ status }).state, roles: status?.roles ?? [] };
 }
 
 function formatStatus({ name, address, clusterId, isRunning, members: all, problem }: Status): string {

@@ -109,6 +109,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       ...common,
       informers,
       database: membership,
+      probe: context.platform.openMemberProbe(context, peers),
       memberName: config.name,
       leaderLevel: featureLevels.newest,
       isColdStart,

@@ -1,4 +1,5 @@
 import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
+import { openMemberProbe } from '../../membership/addresses/open-member-probe.ts';
 import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
@@ -20,6 +21,7 @@ export const linuxPlatform: Platform = {
   openGit: createGitFetcher,
   openHost,
   openLxdSocket,
+  openMemberProbe,
   tryStore: verifyDatabaseBackup,
   useProxySettings,
   clockReferences: hostClockReferences,

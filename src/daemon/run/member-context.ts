@@ -3,6 +3,8 @@ import type { GitFetcher } from '../../api/cluster/git.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
+import type { PeerDirectory } from '../../consensus/membership/membership.ts';
+import type { MemberProbe } from '../../controllers/reachability.ts';
 import type { CommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../hostagent/exec/command.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
@@ -31,6 +33,7 @@ export interface Platform {
   readonly openGit: (commands: CommandRunner, directory: string) => GitFetcher;
   readonly openHost: typeof openHost;
   readonly openLxdSocket: typeof openLxdSocket;
+  readonly openMemberProbe: (member: OwnMember, peers: PeerDirectory) => MemberProbe;
   readonly tryStore: typeof verifyDatabaseBackup;
   readonly useProxySettings: typeof useProxySettings;
   readonly clockReferences: ClockReferences;

@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/conditions.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import type { Member, MemberStatusUpdate } from '../../api/generated/member.ts';
 import { members as resource } from '../../api/generated/resources.ts';
 import { findUpgradeObstacle, needsRebootCondition } from '../../api/cluster/upgrade.ts';
@@ -87,7 +88,7 @@ async function executeUpdate(
     run,
     needsReboot,
     bootId: await system.readBootId(),
-    isEvacuated: spec?.update === request && spec.evacuated === true && status?.state === 'Evacuated',
+    isEvacuated: spec?.update === request && spec.evacuated === true && isMemberIn({ status }, 'Evacuated'),
     obstacle: findUpgradeObstacle(world, memberName),
   });
   if ('wait' in plan) return { request, state: 'Updating', message: plan.wait };

@@ -1,8 +1,9 @@
 import { members } from '../../api/generated/resources.ts';
+import { findMemberAddressProblem } from '../../api/cluster/member-address.ts';
 import { isIsolated } from '../../base/isolation.ts';
 import type { ReplacementListenSocket } from '../../consensus/consensus.ts';
 import { pause } from '../../runtime/backoff.ts';
-import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
+import { parseAddress, requireAddress } from '../client/address.ts';
 import { tryPostToMember } from '../client/post-to-member.ts';
 import { changeConfig } from '../files/config.ts';
 import { credentialsOf } from '../validity/query-membership.ts';
@@ -11,6 +12,7 @@ import { ensureCertificateCoversHosts } from './certificate-hosts.ts';
 import { chooseNextListenAddress } from './choose-listen-address.ts';
 import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
 import { reachabilityCheckPath, type ReachabilityResponse, type ReachabilityRequest } from './reach-route.ts';
+import { listLocalSubnets } from './read-address-facts.ts';
 import { findDnsResolutionProblem } from './resolve-names.ts';
 
 const followLimitMs = 30_000;
@@ -29,7 +31,7 @@ export async function moveAddress(
 ): Promise<string | undefined> {
   const { context, consensus, clusterApi } = deps;
   if (isIsolated()) return 'a simulated member keeps its loopback address';
-  const problem = findAddressProblem(deps, to) ?? (await findDnsResolutionProblem(at.resolveNames, to));
+  const problem = await findAddressProblem(deps, at, to);
   if (problem !== undefined) return problem;
   const listen = chooseNextListenAddress({ ...at.config, address: to }, at.listen);
   let next: ReplacementListenSocket | undefined;
@@ -66,14 +68,18 @@ export async function moveAddress(
   return undefined;
 }
 
-function findAddressProblem({ context, consensus }: AddressesDeps, to: string): string | undefined {
-  const parsed = parseAddress(to);
-  if (parsed.problem !== undefined) return parsed.problem;
-  if (isWildcard(parsed.host))
-    return `other members cannot connect to ${to}: use one of the member's own addresses`;
-  const { peers } = consensus.membership;
-  const owner = peers.list().find(({ id, address }) => id !== context.config.id && address === to);
-  return owner === undefined ? undefined : `${to} is the address of member ${owner.name}`;
+async function findAddressProblem(
+  { context, consensus }: AddressesDeps,
+  { resolveNames }: MemberEndpoints,
+  to: string,
+): Promise<string | undefined> {
+  const others = consensus.membership.peers.list().filter(({ id }) => id !== context.config.id);
+  // The name is left unresolved, because Debian maps a host's own name to 127.0.1.1. The others test it later.
+  return (
+    parseAddress(to).problem ??
+    (await findDnsResolutionProblem(resolveNames, to)) ??
+    findMemberAddressProblem(to, { others, subnets: listLocalSubnets() })
+  );
 }
 
 /** Waits until every other member knows the new address, because the old listener is closed next. */

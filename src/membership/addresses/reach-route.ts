@@ -1,3 +1,4 @@
+import type { SecureContext } from 'node:tls';
 import { apiError } from '../../api/api-error.ts';
 import { jsonResponse, type HttpResponse } from '../../apiserver/http/response.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
@@ -10,7 +11,7 @@ import { parseAddress } from '../client/address.ts';
 import { tlsClientKeyHashOf, readJsonPostBody } from '../member-routes.ts';
 import type { KeyedCertificate } from '../pki/certificates.ts';
 
-/** The endpoint at which a member asks a peer to test its new address before it switches to it. */
+/** The endpoint at which a member asks a peer to test its new address before it switches to it, or another member's. */
 export const reachabilityCheckPath = '/muster/v1/reach';
 
 /** Sent with the member's certificate, so that the handshake proves its key. */
@@ -18,6 +19,8 @@ export interface ReachabilityRequest {
   readonly clusterId: string;
   /** The requesting member's new or current `host:port`. */
   readonly address: string;
+  /** Another member, which is tested instead, at its known address. */
+  readonly target?: string;
 }
 
 export interface ReachabilityResponse {
@@ -25,6 +28,8 @@ export interface ReachabilityResponse {
   readonly member: string;
   /** The `host:port` that it currently has for the requesting member. */
   readonly known: string;
+  /** Repeats the request's. A member of 0.5.0 ignores that, and tests the requesting member. */
+  readonly target?: string;
   /** Why the address is unreachable from there. Absent if it is reachable. */
   readonly problem?: string;
 }
@@ -37,37 +42,49 @@ export interface ReachabilityRouteDeps {
   readonly clock: Clock;
 }
 
-/** The route is public, but it answers only a caller that holds a member's key, and only about that member. */
+/** The route is public, but it answers only a caller that holds a member's key, and only about members. */
 export function createReachabilityRoute(deps: ReachabilityRouteDeps): ExtraRoute {
   return { prefix: reachabilityCheckPath, isPublic: true, handle: (exchange) => answerReach(deps, exchange) };
 }
 
 async function answerReach(deps: ReachabilityRouteDeps, exchange: Exchange): Promise<HttpResponse> {
   const { peers, clusterId, memberName } = deps;
-  const { clusterId: asked, address } = ((await readJsonPostBody(exchange)) ??
-    {}) as Partial<ReachabilityRequest>; // the fields are checked below
+  const {
+    clusterId: asked,
+    address,
+    target,
+  } = ((await readJsonPostBody(exchange)) ?? {}) as Partial<ReachabilityRequest>; // the fields are checked below
   const peer = peers.findByPublicKey(tlsClientKeyHashOf(exchange) ?? '');
   if (peer === undefined) throw apiError('Unauthorized', 'a member certificate is required');
   if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are required');
   if (asked !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);
-  const problem = await findProblem(deps, { ...peer, address }, exchange.signal);
+  const tested = target === undefined ? { ...peer, address } : peers.findByName(target);
+  if (tested === undefined) throw apiError('NotFound', 'the target is not a member');
+  const dialing = { secureContext: createMemberContext(deps.member), clock: deps.clock };
+  const problem = await findConnectionProblem(tested, dialing, exchange.signal);
   const answer: ReachabilityResponse = {
     member: memberName,
     known: peer.address,
+    ...(target === undefined ? {} : { target }),
     ...(problem === undefined ? {} : { problem }),
   };
   return jsonResponse(200, answer);
 }
 
-async function findProblem(
-  { member, clock }: ReachabilityRouteDeps,
+/** Returns why a new connection does not lead to the holder of the peer's key. */
+export async function findConnectionProblem(
   peer: Peer,
+  {
+    secureContext,
+    clock,
+    extraMs = 0,
+  }: { readonly secureContext: SecureContext; readonly clock: Clock; readonly extraMs?: number },
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { problem } = parseAddress(peer.address);
   if (problem !== undefined) return problem;
   try {
-    (await connectToPeer(peer, createMemberContext(member), clock, signal)).destroy();
+    (await connectToPeer(peer, secureContext, clock, signal, { extraMs })).destroy();
     return undefined;
   } catch (error) {
     const { cause } = error as Error; // the underlying connection error, without the wrapper's context

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { ignoreReasons, isApiError } from '../../api/api-error.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import { secrets } from '../../api/builtin.ts';
 import { memberAddressOf } from '../../api/cluster/client-address.ts';
 import { describeMissingFeature, lacksFeature } from '../../api/cluster/features.ts';
@@ -139,6 +140,6 @@ async function listMembers(
 
 /** Returns the addresses of the members that are online and not evacuated, or of all members if there are none. */
 function chooseAddresses(all: readonly Member[]): string[] {
-  const available = all.filter(({ spec, status }) => status?.state === 'Online' && spec.evacuated !== true);
+  const available = all.filter((one) => isMemberIn(one, 'Online') && one.spec.evacuated !== true);
   return (available.length === 0 ? all : available).map(memberAddressOf);
 }

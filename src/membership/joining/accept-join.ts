@@ -1,5 +1,7 @@
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { findLevelProblem, ownFeatureLevels } from '../../api/cluster/feature-level.ts';
+import { findLoopbackClusterProblem, findMemberAddressProblem } from '../../api/cluster/member-address.ts';
+import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import { isWitness } from '../../api/cluster/witness.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
@@ -12,7 +14,8 @@ import { movePeersToFront } from '../../consensus/membership/peers-file.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { CurrentCaHolder } from '../authority/current-ca-holder.ts';
-import { isWildcard, parseAddress, requireAddress } from '../client/address.ts';
+import { parseAddress, requireAddress } from '../client/address.ts';
+import { readAddressFacts } from '../addresses/read-address-facts.ts';
 import { findDnsResolutionProblem, type NameResolver } from '../addresses/resolve-names.ts';
 import { findJoinTicket } from '../preshared/join-ticket.ts';
 import { signMemberCertificate, type KeyedCertificate } from '../pki/certificates.ts';
@@ -50,7 +53,7 @@ export async function acceptJoin(
   const publicKeySha256 = provePossession(request, provenKeySha256);
   const credential = await findCredential(deps, { ...request, publicKeySha256 }, signal);
   checkRequest(deps, request, publicKeySha256);
-  await checkName(deps, request);
+  await checkAddress(deps, request, signal);
   await checkRelease(deps, request, signal);
   await checkDeclaration(deps.clusterApi, request, signal);
   const { memberConfig = [] } = request;
@@ -165,7 +168,6 @@ function checkRequest(
   if (nameProblem !== undefined) throw apiError('BadRequest', nameProblem);
   const parsed = parseAddress(address);
   if (parsed.problem !== undefined) throw apiError('BadRequest', `address: ${parsed.problem}`);
-  if (isWildcard(parsed.host)) throw apiError('BadRequest', `other members cannot connect to ${address}`);
   if (membership.wasRemoved(publicKeySha256)) {
     const advice = 'clean it with "musterd reset --yes", and join again';
     throw apiError('Forbidden', `this host has the key of a member that was removed: ${advice}`);
@@ -180,10 +182,21 @@ function checkRequest(
   }
 }
 
-async function checkName({ resolveNames }: AcceptJoinDeps, { address }: JoinRequest): Promise<void> {
-  const problem = await findDnsResolutionProblem(resolveNames, address);
-  if (problem === undefined) return;
-  throw apiError('BadRequest', `other members cannot connect to ${address}: ${problem} on the leader`);
+async function checkAddress(
+  { clusterApi, membership, resolveNames }: AcceptJoinDeps,
+  { name, address }: JoinRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const unknown = await findDnsResolutionProblem(resolveNames, address);
+  if (unknown !== undefined)
+    throw apiError('BadRequest', `other members cannot connect to ${address}: ${unknown} on the leader`);
+  const others = membership.peers.list().filter((peer) => peer.name !== name);
+  const facts = {
+    ...(await readAddressFacts(resolveNames, address, others)),
+    virtualAddress: virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal)),
+  };
+  const problem = findMemberAddressProblem(address, facts) ?? findLoopbackClusterProblem(address, facts);
+  if (problem !== undefined) throw apiError('BadRequest', problem);
 }
 
 /** Rejects an incompatible release now, because the host would otherwise join only to be Blocked. */

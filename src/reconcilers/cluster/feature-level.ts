@@ -1,6 +1,7 @@
 import { lastAutomaticLevel } from '../../api/cluster/feature-level.ts';
+import { listJoinedMembers } from '../../api/cluster/member-state.ts';
 import { listFeaturesBetween } from '../../api/cluster/features.ts';
-import { evaluateUpgradeHold, listJoinedMembers, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
+import { evaluateUpgradeHold, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';

@@ -4,6 +4,7 @@ import {
   orderMembersForUpgrade,
   type UpgradeInputs,
 } from '../../api/cluster/upgrade.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster, ClusterStatusUpgrade, ClusterUpgrade } from '../../api/generated/cluster.ts';
@@ -164,8 +165,8 @@ function followHost(
   return state === step ? { wait: message ?? doing } : { next: state };
 }
 
-function isIn({ metadata, status }: Member, state: 'Evacuated' | 'Online'): boolean {
-  return status?.state === state && status.observedGeneration === metadata.generation;
+function isIn(member: Member, state: 'Evacuated' | 'Online'): boolean {
+  return isMemberIn(member, state) && member.status?.observedGeneration === member.metadata.generation;
 }
 
 function describeLeft(doing: string, { status }: Member): string {

@@ -1,4 +1,5 @@
 import { isWitness } from '../../api/cluster/witness.ts';
+import { isWaitingForHost, memberStateOf } from '../../api/cluster/member-state.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -13,8 +14,10 @@ export function findUnschedulableReason(member: Member): string | undefined {
   if (member.metadata.deletionTimestamp !== undefined) return 'is being removed';
   if (isWitness(member)) return 'is a witness';
   if (memberSettings(member.spec).evacuated) return 'is evacuated';
-  if (!isOnline(member)) return 'is offline';
+  if (!isOnline(member)) return isWaitingForHost(member) ? 'has not joined yet' : 'is offline';
   const healing = member.status?.healing?.state ?? 'Watched';
   if (healing !== 'Watched' && healing !== 'Waiting') return 'is in quarantine';
-  return member.status?.state === 'Blocked' ? `is blocked: it ${member.status.message ?? ''}` : undefined;
+  const { state, message } = memberStateOf(member);
+  if (state === 'Unreachable') return 'is unreachable';
+  return state === 'Blocked' ? `is blocked: it ${message}` : undefined;
 }

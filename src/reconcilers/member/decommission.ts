@@ -1,4 +1,5 @@
 import type { Member } from '../../api/generated/member.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { Draft } from '../draft.ts';
 import { blocked, settled, type Step } from '../step.ts';
@@ -22,10 +23,10 @@ export interface DecommissionDeps extends MemberFinalizerDeps, RemovalDeps {
 /** Carries out `spec.evacuation.remove`: instances first, then Ceph's data, then the Member. Each step can be repeated. */
 export const deleteAfterEvacuationStep: Step<Draft<Member>, DecommissionDeps> = {
   async run(draft, deps, signal) {
-    const { metadata, spec, status } = draft;
+    const { metadata, spec } = draft;
     if (spec.evacuation?.remove !== true) return settled;
     const isForced = isForceRemoved(metadata);
-    if (!isForced && isOnline(draft) && status.state !== 'Evacuated') return settled;
+    if (!isForced && isOnline(draft) && !isMemberIn(draft, 'Evacuated')) return settled;
     const { name } = metadata;
     const refusal =
       findQuorumRemovalBlocker(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));

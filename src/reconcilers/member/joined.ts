@@ -1,3 +1,5 @@
+import { hasFeature } from '../../api/cluster/features.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import type { Outcome, Step } from '../step.ts';
@@ -8,6 +10,7 @@ export interface JoinTokenStepDeps {
   /** Ensures that a valid token exists for the name, and returns its Secret. */
   readonly offerToken: (member: string, signal: AbortSignal) => Promise<string>;
   readonly preSharedKeys: MemberKeyControl;
+  readonly clusterLevel: () => number | undefined;
 }
 
 /** For Members that name a pre-shared key. */
@@ -27,7 +30,7 @@ const lookAgainMs = 1_000;
 export const joinTokenStep: Step<Draft<Member>, JoinTokenStepDeps> = {
   condition: 'Joined',
   isBookkeeping: true,
-  async run(member, { isInDatabase, offerToken, preSharedKeys }, signal): Promise<Outcome> {
+  async run(member, { clusterLevel, isInDatabase, offerToken, preSharedKeys }, signal): Promise<Outcome> {
     const {
       metadata: { name },
       spec,
@@ -41,11 +44,18 @@ export const joinTokenStep: Step<Draft<Member>, JoinTokenStepDeps> = {
       const message = 'the database has not been checked yet';
       return { kind: 'waiting', reason: 'Unknown', message, recheckMs: lookAgainMs };
     }
-    if (hasKey)
-      return { kind: 'waiting', ...(await preSharedKeys.expectHost(member, signal)), recheckMs: 60_000 };
-    const secret = await offerToken(name, signal);
-    const message = `no host has joined under this name yet; its token is in the Secret ${secret}`;
-    return { kind: 'waiting', reason: 'WaitingForHost', message, recheckMs: 60_000 };
+    const awaited = hasKey
+      ? await preSharedKeys.expectHost(member, signal)
+      : {
+          reason: 'WaitingForHost',
+          message: `no host has joined under this name yet; its token is in the Secret ${await offerToken(name, signal)}`,
+        };
+    // A Member that a restore has left without its host stays Offline, because it still has instances.
+    if (isMemberIn(member, 'Pending')) {
+      status.message = awaited.message;
+      if (hasFeature({ featureLevel: clusterLevel() }, 'memberStates')) status.state = 'Pending';
+    }
+    return { kind: 'waiting', ...awaited, recheckMs: 60_000 };
   },
 };
 

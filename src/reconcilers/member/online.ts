@@ -1,12 +1,15 @@
 import { findLevelProblem } from '../../api/cluster/feature-level.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
+import { memberStateOf, type MemberState } from '../../api/cluster/member-state.ts';
 import { isSimulated } from '../../api/cluster/simulated.ts';
 import { findCondition, isTrue, type ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import type { Member, MemberStatus } from '../../api/generated/member.ts';
+import type { Member } from '../../api/generated/member.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome, Step } from '../step.ts';
 import { describeMaintenance } from './evacuation.ts';
+import { findUnreachableMessage } from './reachable.ts';
 
 export interface OnlineDeps {
   readonly nowMs: () => number;
@@ -23,33 +26,42 @@ export interface HeartbeatAge {
   readonly isHeard: boolean;
 }
 
-/** Derives a member's state from its heartbeats. The leader keeps those in memory, so only a change causes a write. */
+/** Derives a member's state from its heartbeats and its `Reachable`. The leader keeps those in memory, so only a change causes a write. */
 export const onlineConditionStep: Step<Draft<Member>, OnlineDeps> = {
   condition: 'Online',
   run(draft, { nowMs, offlineThresholdMs, silenceOf, clusterLevel }) {
     const silence = silenceOf(draft.metadata.name);
-    const reachable = evaluate(draft, silence, offlineThresholdMs());
+    const isHeard = evaluate(draft, silence, offlineThresholdMs());
     const lastHeard = formatTimestamp(nowMs() - silence.ms);
     const onlineMessage = isSimulated(draft) ? 'Runs simulated instances' : 'Fully operational';
-    const message = reachable ? onlineMessage : offlineMessage(silence, draft, lastHeard);
-    const maintenance = describeMaintenance(draft, reachable);
+    const message = isHeard ? onlineMessage : offlineMessage(silence, draft, lastHeard);
+    const unreachable = isHeard ? findUnreachableMessage(draft) : undefined;
+    const now = formatTimestamp(nowMs());
+    // Instances cannot return to an unreachable member, so Restoring would hide the cause.
+    const maintenance = describeMaintenance(
+      draft,
+      isHeard && (unreachable === undefined || draft.spec.evacuated === true),
+    );
     if (maintenance !== undefined) {
-      enter(draft, maintenance.state, maintenance.message, formatTimestamp(nowMs()));
-      if (draft.status.state === maintenance.state) draft.status.message = maintenance.message;
-    } else if (!reachable) {
-      enter(draft, 'Offline', message, silence.isHeard ? lastHeard : formatTimestamp(nowMs()));
-    } else {
+      const cause = unreachable === undefined ? '' : `; ${unreachable}`;
+      enter(draft, maintenance.state, maintenance.message + cause, now);
+    } else if (!isHeard) {
+      if (draft.status.state !== 'Offline')
+        enter(draft, 'Offline', message, silence.isHeard ? lastHeard : now);
+    } else if (unreachable === undefined) {
       const problem = levelProblem(draft, clusterLevel());
+      enter(draft, problem === undefined ? 'Online' : 'Blocked', problem ?? message, now);
+    } else {
+      // Members of 0.5.0 do not know the state, but place nothing on a blocked member either.
+      const isKnown = hasFeature({ featureLevel: clusterLevel() }, 'memberStates');
       enter(
         draft,
-        problem === undefined ? 'Online' : 'Blocked',
-        problem ?? message,
-        formatTimestamp(nowMs()),
+        isKnown ? 'Unreachable' : 'Blocked',
+        isKnown ? unreachable : `is unreachable: ${unreachable}`,
+        now,
       );
-      // A member is usually online before its agent has reported that it is simulated.
-      if (draft.status.state === 'Online' && isSimulated(draft)) draft.status.message = message;
     }
-    return outcome(reachable, message);
+    return outcome(isHeard, unreachable === undefined ? message : 'Heartbeats are received');
   },
 };
 
@@ -79,30 +91,30 @@ function levelProblem({ status }: Draft<Member>, clusterLevel: number | undefine
 
 function enter(
   { metadata, status }: Draft<Member>,
-  state: NonNullable<MemberStatus['state']>,
+  state: MemberState,
   message: string,
   since: string,
 ): void {
   // For a member that is being deleted, `removal` sets the state and the message.
-  if (isDeleting(metadata) || status.state === state) return;
+  if (isDeleting(metadata)) return;
+  if (status.state !== state) status.since = since;
   status.state = state;
   status.message = message;
-  status.since = since;
 }
 
-function outcome(reachable: boolean, message: string): Outcome {
-  if (reachable) return { kind: 'settled', reason: 'HeartbeatReceived', message };
+function outcome(isHeard: boolean, message: string): Outcome {
+  if (isHeard) return { kind: 'settled', reason: 'HeartbeatReceived', message };
   return { kind: 'settled', status: 'False', reason: 'NoHeartbeat', message };
 }
 
 /** Returns a member's `Ready`, which is true if the member is in the state that its spec asks for: Online or Evacuated. */
 export function summarizeMember(
   _stored: Member,
-  { status }: Member,
+  draft: Member,
   unsettled: ConditionText | undefined,
 ): ConditionText | undefined {
   if (unsettled !== undefined) return { ...unsettled, status: 'False' };
-  const { state = 'Offline', message = '' } = status ?? {};
+  const { state, message } = memberStateOf(draft);
   const isAsWanted = state === 'Online' || state === 'Evacuated';
   return { status: isAsWanted ? 'True' : 'False', reason: state, message, isStalled: state === 'Blocked' };
 }

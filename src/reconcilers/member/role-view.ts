@@ -10,6 +10,8 @@ export interface RoleHolder {
   readonly role: DatabaseRole;
   readonly isLeader: boolean;
   readonly isOnline: boolean;
+  /** It sends heartbeats, but does not count as online, because Raft has to connect to it. */
+  readonly isUnreachable?: boolean;
   readonly isEvacuated: boolean;
   /**
    * The member has announced that it is stopping. Its vote is transferred if possible, and any other role is kept until

@@ -164,7 +164,7 @@ function dropOfflineVoter({
   const isBetterWithout = quorumOf(present.length) < quorumOf(voters.length);
   if (!isReplaced && !isBetterWithout) return undefined;
   const [first] = isControlPlaneActive ? offline.toSorted(outsidersFirst) : offline;
-  return assign(first, 'spare', `voter ${first?.name ?? ''} is offline`);
+  return assign(first, 'spare', `voter ${describeAbsence(first)}`);
 }
 
 function dropSurplusVoter(view: RoleView): RoleChange | undefined {
@@ -205,10 +205,14 @@ function dropSurplusStandby(view: RoleView): RoleChange | undefined {
 
 function dropIneligibleStandby({ standbys, onlineStandbys, isEligible }: RoleView): RoleChange | undefined {
   const offline = standbys.find((standby) => !onlineStandbys.includes(standby));
-  if (offline !== undefined) return assign(offline, 'spare', `stand-by ${offline.name} is offline`);
+  if (offline !== undefined) return assign(offline, 'spare', `stand-by ${describeAbsence(offline)}`);
   const ineligible = onlineStandbys.find((standby) => !isEligible(standby));
   const because = ineligible?.isEvacuated === true ? 'is evacuated' : 'does not have the role control-plane';
   return assign(ineligible, 'spare', `stand-by ${ineligible?.name ?? ''} ${because}`);
+}
+
+function describeAbsence(holder: RoleHolder | undefined): string {
+  return `${holder?.name ?? ''} is ${holder?.isUnreachable === true ? 'unreachable' : 'offline'}`;
 }
 
 function mayLoseVote({ voters, onlineVoters, leader }: RoleView): (voter: RoleHolder) => boolean {

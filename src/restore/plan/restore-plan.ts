@@ -1,4 +1,5 @@
 import type { BackupRestoreOf, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -114,7 +115,7 @@ export function findItem({ contents }: RestorePlanFacts, { metadata }: Kubernete
 }
 
 export function isOnline({ members }: Pick<RestorePlanFacts, 'members'>, name: string | undefined): boolean {
-  return members.some(({ metadata, status }) => metadata.name === name && status?.state === 'Online');
+  return members.some((one) => one.metadata.name === name && isMemberIn(one, 'Online'));
 }
 
 /** The free space of the pool on each online member that has it. Infinity where it is not reported. */

@@ -1,4 +1,5 @@
 import { describeTampering, isOverdue, findObjectLockProblem } from '../../api/cluster/backup.ts';
+import { reachableCondition, withoutPending } from '../../api/cluster/member-state.ts';
 import { isDrillNamespace } from '../../api/cluster/drill.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import {
@@ -45,7 +46,7 @@ const isProtected: Reading<ObjectWithConditions> = [
 
 /** Formats cluster-wide metrics for Prometheus. Only the leader serves them, so that there is a single, current view. */
 export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number): string {
-  const all = list(members);
+  const all = withoutPending(list(members));
   const voters = all.filter(({ status }) => status?.databaseRole === 'voter');
   return formatMetrics([
     ...describe('muster_cluster', list(clusters), undefined, [
@@ -64,6 +65,12 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
     ]),
     ...describe('muster_cluster_member', all, 'member', [
       ['online', 'Whether the member is online.', holds('Online')],
+      [
+        'unreachable',
+        'Whether the other members cannot connect to it, although it is online.',
+        ({ status }) =>
+          isTrue(status, 'Online') && findCondition(status, reachableCondition)?.reason === 'Unreachable',
+      ],
       ['evacuated', 'Whether the member is evacuated.', ({ spec }) => spec.evacuated === true],
       ['needs_reboot', "Whether the member's host needs a reboot.", holds(needsRebootCondition)],
       [

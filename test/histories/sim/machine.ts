@@ -1,6 +1,7 @@
 import path from 'node:path';
 
 import type { GitFetcher } from '../../../src/api/cluster/git.ts';
+import { connectedProbe } from '../../support/controllers/connected-probe.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { Logger } from '../../../src/base/logger.ts';
 import { readBackup } from '../../../src/consensus/backup/read-backup.ts';
@@ -103,6 +104,7 @@ export class Machine {
           openHost: (_drivers, deps) => this.kernel.openHost(deps, daemon),
           useProxySettings: () => new DisposableStack(),
           openLxdSocket: () => Promise.resolve(),
+          openMemberProbe: () => connectedProbe,
           tryStore: (_context, _directory, archive) => Promise.try(() => void readBackup(archive)),
         },
       }),

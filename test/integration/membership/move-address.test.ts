@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import path from 'node:path';
+import { pipeline } from 'node:stream';
 import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
+import { isTrue } from '../../../src/api/conditions.ts';
+import type { MemberStatus } from '../../../src/api/generated/member.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
+import { readUpgradeInputs } from '../../../src/runtime/read-upgrade-inputs.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
@@ -31,10 +35,10 @@ describe('daemon: moving a member to another address', function () {
     await cluster[Symbol.asyncDispose]();
   });
 
-  async function waitForState(name: string): Promise<void> {
-    await waitUntilFound(`${name} is online`, async () => {
+  async function waitForState(name: string, state = 'Online'): Promise<MemberStatus> {
+    return await waitUntilFound(`${name} is ${state}`, async () => {
       const member = await cluster.api('n1').get(members, { name }, signal);
-      return member?.status?.state === 'Online' ? true : undefined;
+      return member?.status?.state === state ? member.status : undefined;
     });
   }
 
@@ -139,10 +143,7 @@ describe('daemon: moving a member to another address', function () {
   });
 
   it('refuses the address of another member', async () => {
-    const own = (await cluster.config('n2')).address;
-    await moveTo('n2', (await cluster.config('n1')).address);
-    await refusal('n2', /is the address of member n1/);
-    await moveTo('n2', own);
+    await assert.rejects(moveTo('n2', (await cluster.config('n1')).address), /is the address of member n1/);
   });
 
   it('changes the address of the leader too', async () => {
@@ -153,5 +154,37 @@ describe('daemon: moving a member to another address', function () {
       (await isOpen(before)) ? undefined : true,
     );
     assert.equal(await listAt(after), 2);
+  });
+
+  it('shows a declared Member as Pending, and leaves it out of upgrades', async () => {
+    const api = cluster.api('n1');
+    const declare = (address: string) =>
+      api.create(
+        members,
+        { apiVersion: members.apiVersion, kind: 'Member', metadata: { name: 'n4' }, spec: { address } },
+        signal,
+      );
+    await assert.rejects(declare('224.0.0.1:8443'), /multicast/);
+    await declare('127.0.0.16:8443');
+    assert.match((await waitForState('n4', 'Pending')).message ?? '', /^no host has joined/);
+    assert.equal((await readUpgradeInputs(api, signal)).members.length, 2);
+  });
+
+  it('gives no role to a member that sends heartbeats but cannot be reached, until its port opens', async () => {
+    const port = await findFreePort();
+    const joined = await cluster.join('n3', await cluster.token('n1', 'n3'), `127.0.0.15:${port}`, [
+      '--listen',
+      `127.0.0.1:${port}`,
+    ]);
+    assert.equal(joined.code, 0, joined.stderr);
+    await cluster.start('n3');
+    const status = await waitForState('n3', 'Unreachable');
+    assert.match(status.message ?? '', /^n1, n2 cannot connect to it at 127\.0\.0\.15:/);
+    assert.deepEqual([status.databaseRole, isTrue(status, 'Online')], ['spare', true]);
+    const forwarder = createServer((socket) =>
+      pipeline(socket, connect(port, '127.0.0.1'), socket, () => undefined),
+    );
+    forwarder.listen(port, '127.0.0.15').unref();
+    await waitForState('n3').finally(() => forwarder.close());
   });
 });

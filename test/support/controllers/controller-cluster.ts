@@ -1,4 +1,5 @@
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
+import { connectedProbe } from './connected-probe.ts';
 import {
   images,
   instances,
@@ -151,6 +152,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
 export function buildSurroundings() {
   return {
     clusterId: 'c-1',
+    probe: connectedProbe,
     compileExpression: compilePlacementExpression,
     authority: {
       exchange: () => undefined,

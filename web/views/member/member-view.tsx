@@ -1,6 +1,7 @@
 import { Ban, CircleCheck, LogIn, LogOut, Plus, Trash2, type IconNode } from 'lucide';
 
 import { isApiError } from '../../../src/api/api-error.ts';
+import { memberStateOf } from '../../../src/api/cluster/member-state.ts';
 import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { memberSettings } from '../../../src/api/defaults.ts';
@@ -118,7 +119,7 @@ function MemberCards({ member }: { readonly member: Member }) {
                 {count(status.instanceCount ?? 0, 'instance')}
               </a>,
             ],
-            [`${status.state ?? 'Present'} since`, status.since && <Ago at={status.since} />],
+            [`${memberStateOf(member).state} since`, status.since && <Ago at={status.since} />],
             ['Healing', status.healing?.message],
           ]}
         />

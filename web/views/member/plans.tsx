@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 
 import { findCondition } from '../../../src/api/conditions.ts';
+import { isMemberIn } from '../../../src/api/cluster/member-state.ts';
 import type {
   MaintenanceReviewSpec,
   MaintenanceReviewStatus,
@@ -144,8 +145,8 @@ const modes = {
 const noOptions = { mode: null, ignoreQuorum: null, ignoreBudgets: null, skipReturn: null, remove: null };
 
 function isUnderWay({ metadata, spec, status = {} }: Member): boolean {
-  if (status.state === 'Evacuating' || status.state === 'Restoring') return true;
-  const isJustAsked = (spec.evacuated === true) !== (status.state === 'Evacuated');
+  if (isMemberIn({ status }, 'Evacuating', 'Restoring')) return true;
+  const isJustAsked = (spec.evacuated === true) !== isMemberIn({ status }, 'Evacuated');
   return isJustAsked && status.observedGeneration !== metadata.generation;
 }
 

@@ -1,4 +1,5 @@
 import { findCondition } from '../../../api/conditions.ts';
+import { memberStateOf, type MemberState } from '../../../api/cluster/member-state.ts';
 import type { Member, MemberStatus } from '../../../api/generated/member.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { isCordoned } from '../../../api/placement/evacuation.ts';
@@ -106,14 +107,20 @@ function describeCapacity({ cpus, memoryBytes }: NonNullable<MemberStatus['capac
 
 const architectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i686: '386' };
 
-function describeReady({ state, message = '', since }: MemberStatus): JsonObject {
-  const status =
-    state === undefined || state === 'Offline' ? 'Unknown' : state === 'Blocked' ? 'False' : 'True';
+const unready: Partial<Record<MemberState, string>> = {
+  Pending: 'Unknown',
+  Offline: 'Unknown',
+  Blocked: 'False',
+  Unreachable: 'False',
+};
+
+function describeReady(status: MemberStatus): JsonObject {
+  const { state, message } = memberStateOf({ status });
   return omitUndefined({
     type: 'Ready',
-    status,
-    reason: state ?? 'Unknown',
+    status: unready[state] ?? 'True',
+    reason: state,
     message,
-    lastTransitionTime: since,
+    lastTransitionTime: status.since,
   });
 }

@@ -1,4 +1,5 @@
 import { encodeJoinToken, JoinTokenError } from '../../../api/formats/join-token.ts';
+import { isMemberIn } from '../../../api/cluster/member-state.ts';
 import { members } from '../../../api/generated/resources.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -107,7 +108,7 @@ async function waitUntilOnline(kubeconfig: string, name: string): Promise<void> 
     if (performance.now() >= endMs) throw new Error(`it is not Online after ${onlineMs / 1_000} s`);
     const isOnline = await withCluster(kubeconfig, async ({ clusterApi, signal }) => {
       const member = await clusterApi.get(members, { name }, signal);
-      return member?.status?.state === 'Online';
+      return isMemberIn(member, 'Online');
     }).catch(() => false);
     return isOnline || undefined;
   });

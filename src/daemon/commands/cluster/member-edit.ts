@@ -1,6 +1,7 @@
 import { DocumentError } from '../../../documents/document-error.ts';
 import { MapFieldReader } from '../../../documents/fields.ts';
 import { parseDocument } from '../../../documents/parse-yaml.ts';
+import { findMemberAddressProblem } from '../../../api/cluster/member-address.ts';
 import { parseAddress } from '../../../membership/client/address.ts';
 
 export interface EditableMember {
@@ -76,6 +77,11 @@ function findProblem(
   const addresses = members.map(({ address }) => address);
   const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
   if (twice !== undefined) return `two members cannot have the address ${twice}`;
+  for (const [index, { name, address }] of members.entries()) {
+    if (address === before[index]?.address) continue;
+    const problem = findMemberAddressProblem(address, { others: members.toSpliced(index, 1) });
+    if (problem !== undefined) return `the address of ${name}: ${problem}`;
+  }
   // Validate the voters only if the edit changes a role, so that the existing roles cannot block an address correction.
   const isVoting = members.some(({ role }, index) => role !== before[index]?.role);
   return isVoting ? findVoterProblem(members) : undefined;

@@ -1,4 +1,5 @@
 import { ignoreReasons } from '../../../api/api-error.ts';
+import { memberStateOf } from '../../../api/cluster/member-state.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -60,7 +61,7 @@ function viewMember(member: Member) {
   const isVoter = status.databaseRole === 'voter';
   // LXD 5.0 calls a voter `database`.
   const assigned = (status.roles ?? []).filter((role) => isDatabaseRole(role) && role !== 'database-voter');
-  const { state = 'Offline', message = '' } = status;
+  const { state, message } = memberStateOf(member);
   return {
     server_name: metadata.name,
     url: `https://${status.address ?? spec.address}`,

@@ -44,6 +44,7 @@ describe('reconcilers/member/joined', () => {
       const member = buildMember('a', { status: id === undefined ? {} : { id } });
       const outcome = await runStep(joinTokenStep, member, {
         isInDatabase: () => isIn,
+        clusterLevel: () => 7,
         preSharedKeys: {
           expectHost: () => assert.fail('it has no key'),
           bind: () => assert.fail('it has no key'),

@@ -55,7 +55,7 @@ describe('reconcilers/member/online', () => {
       member: onlineBefore(),
       silence: unheard(10_000),
       want: 'settled: HeartbeatReceived: Fully operational',
-      state: { state: 'Online' },
+      state: { state: 'Online', message: 'Fully operational' },
     },
     {
       name: 'believes the leader before it about those offline too',
@@ -119,6 +119,19 @@ describe('reconcilers/member/online', () => {
         since: '2026-01-01T12:00:00Z',
         featureLevels: { newest: 3, oldest: 2 },
       },
+    },
+    {
+      name: 'shows an unreachable member as blocked while members of 0.5.0 may read it, and keeps it online',
+      member: buildMember('a', {
+        status: {
+          conditions: [
+            { ...buildCondition('Reachable'), status: 'False', reason: 'Unreachable', message: 'closed' },
+          ],
+        },
+      }),
+      silence: heard(0),
+      want: 'settled: HeartbeatReceived: Heartbeats are received',
+      state: { state: 'Blocked', message: 'is unreachable: closed', since: '2026-01-01T12:00:00Z' },
     },
     {
       name: 'shows an evacuation above everything',
