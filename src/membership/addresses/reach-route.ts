@@ -5,6 +5,7 @@ import type { Exchange } from '../../apiserver/http/exchange.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Peer, PeerDirectory } from '../../consensus/membership/membership.ts';
 import { connectToPeer, createMemberContext } from '../../consensus/peer/peer-tls.ts';
 import { parseAddress } from '../client/address.ts';
@@ -88,6 +89,6 @@ export async function findConnectionProblem(
     return undefined;
   } catch (error) {
     const { cause } = error as Error; // the underlying connection error, without the wrapper's context
-    return describeError(cause ?? error);
+    return systemCodeOf(cause) === 'ECONNREFUSED' ? 'connection refused' : describeError(cause ?? error);
   }
 }
