@@ -587,7 +587,7 @@ spec:
                         Confirms that you agree to the CA's terms of service. No certificate is requested until this is true.
                       type: boolean
                     email:
-                      description: A contact address for the CA. Default none.
+                      description: A contact address for the CA, which gets it with the next request for a certificate. Default none.
                       type: string
                       x-muster-ref: none
                       maxLength: 254
@@ -1192,6 +1192,7 @@ spec:
                 conditions:
                   description: >-
                     The state of cluster-wide work, such as obtaining certificates. A Cluster has no Ready condition.
+                    SettingsApplied is present, and False, while a field of the spec does not work; its message names the field.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -799,7 +799,9 @@ spec:
                     KernelModulesAvailable, UserNamespacesUnrestricted, ShutdownUnitActive and LxcfsRunning are the host checks
                     that "muster doctor" shows, refreshed every minute; those that do not apply are absent. ManifestProblems: a file
                     in one of the member's manifests directories was not applied, or has a warning. Simulated: the member's
-                    instances, disks and networks are not real (absent on a real member).
+                    instances, disks and networks are not real (absent on a real member). SettingsApplied is present, and False,
+                    while a field of the spec does not work; so are CPUBaselineSupported, WireGuardUp and ZoneServerUp for fields of
+                    the Cluster that fail on this host.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -26,6 +26,7 @@ import {
 } from './cluster/backup.ts';
 import { contestedCondition, progressingReason } from './cluster/git.ts';
 import { suspendedByRestoreCondition } from './cluster/restored-repository.ts';
+import { failingSettingConditions, settingsCondition } from './cluster/settings-applied.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
@@ -47,6 +48,7 @@ const memberWarnings: Readonly<Record<string, Condition['status']>> = {
   DiskPressure: 'True',
   Listening: 'False',
   VirtualAddress: 'False',
+  ...Object.fromEntries(failingSettingConditions.map((type) => [type, 'False'])),
   [clockCondition]: 'False',
 };
 /** The reasons of work that shows its progress, and takes as long as its data needs. */
@@ -133,6 +135,8 @@ function evaluateConditions(conditions: Condition[]): StatusSummary {
   if (stalled?.status === 'True') return { tone: 'bad', word: 'Stalled', reason: stalled.message };
   if (ready !== undefined && ready.status !== 'True')
     return { tone: ready.status === 'False' ? 'busy' : 'warn', word: 'Not ready', reason: ready.message };
+  const settings = findCondition({ conditions }, settingsCondition);
+  if (settings?.status === 'False') return { tone: 'warn', word: 'Not applied', reason: settings.message };
   const warning = conditions.find(({ type, status }) => warnings.includes(type) && status === 'False');
   if (warning?.reason === progressingReason)
     return { tone: 'busy', word: progressingReason, reason: warning.message };

@@ -11,6 +11,7 @@ export const leaderLoops = {
   gitRepositories: 'src/manifests/git/reconcile-repositories.ts',
   notifiers: 'src/controllers/notifier/reconcile-notifiers.ts',
   acme: 'src/membership/acme/reconcile-acme.ts',
+  clusterSettings: 'src/membership/settings/check-cluster-settings.ts',
   /** Recreates CRDs and essential objects, and deletes expired join tokens. */
   essentials: 'src/membership/founding/reconcile-essentials.ts',
   /** The BackupSchedules that name no member, their drills (`src/backup/drill/`), and restores (`src/restore/`). */
@@ -24,6 +25,7 @@ export const memberLoops = {
   clock: 'src/membership/clock/check-clock.ts',
   certificates: 'src/membership/certificates/reconcile-certificates.ts',
   acme: 'src/membership/acme/serve-acme.ts',
+  settings: 'src/membership/settings/check-member-settings.ts',
   'data directory': 'src/daemon/run/migrate-on-feature-level-rise.ts',
   authority: 'src/membership/authority/follow-rotation.ts',
   /** The directories of this member's `--manifests`. */

@@ -356,7 +356,7 @@ export interface ClusterAcme {
    */
   agreeToTerms?: boolean | undefined;
   /**
-   * A contact address for the CA. Default none.
+   * A contact address for the CA, which gets it with the next request for a certificate. Default none.
    */
   email?: string | undefined;
   /**
@@ -605,7 +605,7 @@ export interface ClusterStatus {
    */
   voterCount?: number | undefined;
   /**
-   * The state of cluster-wide work, such as obtaining certificates. A Cluster has no Ready condition.
+   * The state of cluster-wide work, such as obtaining certificates. A Cluster has no Ready condition. SettingsApplied is present, and False, while a field of the spec does not work; its message names the field.
    */
   conditions?: Condition[] | undefined;
 }

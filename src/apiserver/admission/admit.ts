@@ -73,6 +73,7 @@ import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
 import { admitEncryption } from './encryption.ts';
 import { admitShutdown } from './shutdown.ts';
+import { admitVirtualAddress } from './virtual-address.ts';
 import { admitWitnessRole, admitWorkloadOnWitness } from './witness.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
@@ -143,6 +144,7 @@ const rules: readonly AdmissionRule[] = [
   admitBootAfter,
   admitEncryption,
   admitShutdown,
+  admitVirtualAddress,
   admitFinishUpgrade,
   admitDevices,
   admitAcl,

@@ -38,6 +38,7 @@ import { isProblem, statusSummaryOf } from '../../api/status-summary.ts';
 import { systemClock } from '../../base/clock.ts';
 import { evaluateEncryption } from './evaluate-encryption.ts';
 import { evaluateManifests, evaluateOverruled } from './evaluate-manifests.ts';
+import { evaluateSettings } from './evaluate-settings.ts';
 import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluatePlacementGroups } from './evaluate-placement-groups.ts';
@@ -86,6 +87,7 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
     ...evaluateWitnesses(reading.members),
     ...evaluateAuthority(reading),
     ...evaluateAcme(reading),
+    ...evaluateSettings(reading),
     ...reading.members.map((member) => evaluateMember(member, reading)),
     ...reading.members.flatMap(evaluateDisk),
     ...reading.members.flatMap(evaluateAddresses),

@@ -33,12 +33,14 @@ import { reconcileLinks } from '../../membership/links/reconcile-links.ts';
 import { ovnSigner } from '../../membership/pki/ovn-signer.ts';
 import { createMemberKeyControl } from '../../membership/preshared/member-key.ts';
 import { runUnlessRenaming } from '../../membership/renaming/run-under-one-name.ts';
+import { checkClusterSettings } from '../../membership/settings/check-cluster-settings.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import { runBackups } from '../backup/run-backups.ts';
 import { createCrdDirectorySync } from './create-crd-directory-sync.ts';
+import { createSettingProbes } from './create-setting-probes.ts';
 import type { MemberContext } from './member-context.ts';
 import { openTransferClients } from './open-transfer-clients.ts';
 import { runTogether } from './run-together.ts';
@@ -135,6 +137,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const seeds = { id: 'default', directory: paths.defaultManifests, policy: 'seed' as const };
   const hasArrived = (name: string): boolean => membership.lastHeard().has(name);
   const dnsHook = openDnsHook(dataDir.root, deps.runHook);
+  const probe = createSettingProbes({ store, clock, dataRoot: dataDir.root });
   const loops: Record<keyof typeof leaderLoops, SupervisedTask> = {
     leakedKeys: (until) => replaceLeakedKeys({ ...common, record, authority, term }, until),
     controllers: (until) => runUnlessRenaming({ ...common, members: informers.members }, control, until),
@@ -146,6 +149,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
     notifiers: (until) => reconcileNotifiers({ ...common, clusterId: config.clusterId }, until),
     acme: (until) =>
       reconcileAcme({ ...common, clusters: informers.clusters, memberName: config.name, dnsHook }, until),
+    clusterSettings: (until) => checkClusterSettings({ ...common, informers, probe }, until),
     essentials: (until) => reconcileEssentials({ ...common, syncDefinitions, hasArrived, authority }, until),
     backups: (until) => runBackups({ ...deps, member: undefined }, until),
   };

@@ -24,6 +24,7 @@ import { createKubeconfigEditor } from '../../membership/files/kubeconfig-file.t
 import type { KeyedCertificate } from '../../membership/pki/certificates.ts';
 import { isMemberOf } from '../../membership/pki/is-member-of.ts';
 import { runWhileNameIsCurrent } from '../../membership/renaming/run-under-one-name.ts';
+import { checkMemberSettings } from '../../membership/settings/check-member-settings.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
@@ -217,6 +218,20 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
       ),
     certificates: (until) => reconcileCertificates({ ...deps, clockChanges: clock }, until),
     acme: underOwnName((until) => serveAcme(deps, until)),
+    settings: underOwnName((until) =>
+      checkMemberSettings(
+        {
+          clusterApi,
+          store,
+          clock,
+          random,
+          logger,
+          memberName: config.name,
+          isSimulated: context.drivers !== 'real',
+        },
+        until,
+      ),
+    ),
     'data directory': (until) => migrateOnFeatureLevelRise(context, store, until),
     authority: (until) => followRotation(deps, until),
     manifests: underOwnName((until) => applyOwnManifests(context, { clusterApi, events, store }, until)),

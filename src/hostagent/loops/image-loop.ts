@@ -4,7 +4,10 @@ import { secrets } from '../../api/builtin.ts';
 import { clusterSettings } from '../../api/defaults.ts';
 import { clusterName } from '../../api/names.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
-import { ownKeys } from '../../runtime/key-stream.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import { keyOf } from '../../api/resource.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
 import { publishSnapshot } from '../image/publish-snapshot.ts';
@@ -63,5 +66,16 @@ export function createImageLoop(
   });
   const queue = queueOf(deps, 'images', 2, reconcile);
   uploads.subscribe((key) => queue.add(key));
-  return { queue, keys: ownKeys(informers.images) };
+  const hasOtherInterval = createChangePredicate(
+    (cluster: Cluster) => clusterSettings(cluster).imagesAutoUpdateHours,
+  );
+  const onInterval = relatedKeys(informers.clusters, (change) =>
+    hasOtherInterval(change)
+      ? informers.images
+          .list()
+          .filter(({ spec }) => spec.autoUpdate === true)
+          .map(keyOf)
+      : [],
+  );
+  return { queue, keys: mergeKeys(ownKeys(informers.images), onInterval) };
 }

@@ -1,3 +1,4 @@
+import { hostSettingConditions, withSettingProblems } from '../../api/cluster/settings-applied.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { members as resource } from '../../api/generated/resources.ts';
@@ -67,7 +68,15 @@ export function createWireGuardLoop(
     }
     if (problem !== before) wakeNetworks();
     const wireGuardKey = isOn ? await device.readPublicKey() : undefined;
-    await commitStatus(deps, resource, members.get(memberName) ?? member, { wireGuardKey }, signal);
+    const stored = members.get(memberName) ?? member;
+    const problems = problem === undefined ? [] : [{ reason: 'WireGuardFailed', message: problem }];
+    const { status } = withSettingProblems(
+      stored,
+      hostSettingConditions.wireGuardPort,
+      problems,
+      deps.clock.now(),
+    );
+    await commitStatus(deps, resource, stored, { ...status, wireGuardKey }, signal);
     return isOn || problem !== undefined ? { recheckMs } : undefined;
   });
   queue.add(memberName);

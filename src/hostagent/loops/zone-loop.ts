@@ -1,14 +1,21 @@
 import { join } from 'node:path';
 import { secrets } from '../../api/builtin.ts';
+import {
+  hostSettingConditions,
+  withSettingProblems,
+  type SettingProblem,
+} from '../../api/cluster/settings-applied.ts';
 import { clusterSettings } from '../../api/defaults.ts';
 import type { NetworkZone, NetworkZoneStatusMember } from '../../api/generated/network-zone.ts';
-import { networkZones as resource } from '../../api/generated/resources.ts';
+import { members as memberResource, networkZones as resource } from '../../api/generated/resources.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { buildZoneContent, zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { keyOf } from '../../api/resource.ts';
 import { changedDnsZoneKeys } from '../../runtime/changed-dns-zone-keys.ts';
 import { debouncedKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
+import { commitDraft } from '../agent-tools.ts';
+import { isHostError } from '../exec/host-error.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { changeAffectsMember, createMemberPartAgent } from '../member-part-agent.ts';
@@ -19,9 +26,16 @@ import { queueOf } from './loop.ts';
 const quietMs = 1_000;
 
 /** Every member serves every zone, so that a secondary can have several primaries. */
-export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: AgentInformers) {
+export function createZoneLoop(deps: HostAgentDeps, { clusters, members, ports, zones }: AgentInformers) {
   const { clock, clusterApi, host, memberName } = deps;
   const records = createRecordStore<{ readonly uid: string }>(join(host.places.records, 'zones'));
+
+  async function report(problems: readonly SettingProblem[], signal: AbortSignal): Promise<void> {
+    const stored = members.get(memberName);
+    if (stored === undefined) return;
+    const draft = withSettingProblems(stored, hostSettingConditions.zonePort, problems, clock.now());
+    await commitDraft(deps, memberResource, stored, draft, signal);
+  }
 
   async function serve(zone: NetworkZone, signal: AbortSignal): Promise<NetworkZoneStatusMember> {
     const { name, uid = '' } = zone.metadata;
@@ -38,7 +52,12 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
       // one content.
       zoneFile: digest === zone.status?.digest ? buildZoneFile(zone, lines) : undefined,
     };
-    const isServed = await host.zones.serve(served, signal);
+    const isServed = await host.zones.serve(served, signal).catch(async (error: unknown) => {
+      if (isHostError(error, 'InUse'))
+        await report([{ reason: 'PortInUse', message: error.message }], signal);
+      throw error;
+    });
+    if (isServed) await report([], signal);
     const isOfThisSpec = served.zoneFile !== undefined || hasServed(zone, memberName);
     return { name: memberName, state: isServed && isOfThisSpec ? 'Created' : 'Pending' };
   }
@@ -49,7 +68,10 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
     informer: zones,
     isUsedHere: () => false,
     create: (zone, _record, signal) => serve(zone, signal),
-    tearDown: (name, _record, signal) => host.zones.remove(name, signal),
+    async tearDown(name, _record, signal) {
+      await host.zones.remove(name, signal);
+      await report([], signal);
+    },
   });
   const listKeys = () => zones.list().map(keyOf);
   const keys = mergeKeys(

@@ -30,7 +30,7 @@ const sticky = 0o1000;
 /** The API can only select a hook by name, from a directory that is controlled by root on this host. */
 export function openDnsHook(dataRoot: string, run: Run): DnsHook {
   return async (hook, action, { name, value }, signal) => {
-    const program = await findProgram(path.join(dataRoot, acmeHooksDirectory), hook);
+    const program = await findDnsHook(dataRoot, hook);
     const { exitCode, stderr } = await run(program, '', signal, [action, name, value]);
     if (exitCode === 0) return;
     throw new Error(
@@ -39,7 +39,9 @@ export function openDnsHook(dataRoot: string, run: Run): DnsHook {
   };
 }
 
-async function findProgram(directory: string, hook: string): Promise<string> {
+/** Returns the path of the program. Rejects if it is missing, or unsafe to run. */
+export async function findDnsHook(dataRoot: string, hook: string): Promise<string> {
+  const directory = path.join(dataRoot, acmeHooksDirectory);
   const named = path.join(directory, path.basename(hook));
   const program = await realpath(named).catch(() => {
     throw new Error(

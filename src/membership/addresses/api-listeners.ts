@@ -4,6 +4,7 @@ import type { ApiServer } from '../../apiserver/api-server.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { refuseIfIsolated } from '../../base/isolation.ts';
 import type { Logger } from '../../base/logger.ts';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ignoreAcceptErrors } from '../../consensus/link/member-listener.ts';
 import { formatListenAddress, type ListenAddress } from './plan-listeners.ts';
 
@@ -40,7 +41,7 @@ export function createApiListeners(
           open.set(name, await openListener(listener, apiServer));
           logger.info({ address: name }, 'also listening for clients on this address');
         } catch (error) {
-          if (listener.isOptional !== true)
+          if (listener.isOptional !== true || systemCodeOf(error) !== 'EADDRNOTAVAIL')
             problems.push(`it cannot listen on ${name}: ${explainListenError(error)}`);
         }
       }

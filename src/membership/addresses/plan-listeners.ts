@@ -5,7 +5,7 @@ import { isWildcard, parseAddress, requireAddress, type HostPort } from '../clie
 export interface ListenAddress {
   readonly host: string;
   readonly port: number;
-  /** A failure to listen here is not reported. */
+  /** The address may move to another host at any time, so its absence is not reported. */
   readonly isOptional?: true;
 }
 

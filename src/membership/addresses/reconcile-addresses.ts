@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os';
+import { virtualPortReason } from '../../api/cluster/settings-applied.ts';
 import { virtualAddressOf } from '../../api/cluster/virtual-address-of.ts';
 import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -14,7 +15,7 @@ import { ensureCertificateCoversHosts, listCertificateHosts } from './certificat
 import { chooseListenAddress } from './choose-listen-address.ts';
 import { moveAddress } from './move-address.ts';
 import type { AddressesDeps, MemberEndpoints } from './member-endpoints.ts';
-import { planListeners, type DesiredListeners } from './plan-listeners.ts';
+import { formatListenAddress, planListeners, type DesiredListeners } from './plan-listeners.ts';
 import { createNameResolver } from './resolve-names.ts';
 
 // Host addresses change without notification, and a virtual address that moves here must be served promptly.
@@ -76,7 +77,13 @@ async function look(deps: AddressesDeps, at: MemberEndpoints, signal: AbortSigna
   );
   const failures = await at.listeners.set(plan.listeners);
   const problems = stays === undefined ? [] : [`${stays}; it stays at ${at.config.address}`];
-  await report(deps, at, own, [...problems, ...plan.problems, ...failures], signal);
+  const isVirtual =
+    failures.length > 0 &&
+    plan.listeners.some(
+      (one) => one.isOptional === true && !at.listeners.list().includes(formatListenAddress(one)),
+    );
+  const reason = isVirtual ? virtualPortReason : 'CannotListen';
+  await report(deps, at, own, { reason, problems: [...problems, ...plan.problems, ...failures] }, signal);
   return stays === undefined && addresses.length === 0 && requests.virtualAddress === undefined;
 }
 
@@ -106,7 +113,7 @@ async function report(
   { context: { clock, config: atStart, logger }, clusterApi }: AddressesDeps,
   { config: { address }, listeners }: MemberEndpoints,
   own: Member,
-  problems: readonly string[],
+  { reason, problems }: { readonly reason: string; readonly problems: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
   const known = findCondition(own.status, 'Listening');
@@ -120,7 +127,7 @@ async function report(
   const conditionText =
     problems.length === 0
       ? ({ status: 'True', reason: 'Listening', message: `it listens on ${told}` } as const)
-      : ({ status: 'False', reason: 'CannotListen', message: problems.join('; ') } as const);
+      : ({ status: 'False', reason, message: problems.join('; ') } as const);
   const { address: _before, ...status } = structuredClone(own.status ?? {});
   const draft = { ...own, status: own.spec.address === address ? status : { ...status, address } };
   setCondition(

@@ -202,15 +202,9 @@ function toHost(
   reserved: ReservedResources,
   { instanceCount, reservedMebibytes }: Omit<Load, 'mebibytes'>,
 ): Host {
-  const { metadata, spec, status = {} } = member;
-  const { name } = metadata;
+  const { name } = member.metadata;
   const { cpus, memoryBytes } = allocatableOf(member);
-  const labels = {
-    ...metadata.labels,
-    [hostnameLabel]: name,
-    [zoneLabel]: memberSettings(spec).failureDomain,
-    'kubernetes.io/arch': toDebianArchitecture(status.architecture ?? ''),
-  };
+  const labels = labelsOfMember(member);
   return {
     instanceCount,
     reservedMebibytes,
@@ -222,5 +216,14 @@ function toHost(
     labels,
     memoryBytes,
     reserved,
+  };
+}
+
+export function labelsOfMember({ metadata, spec, status = {} }: Member): Labels {
+  return {
+    ...metadata.labels,
+    [hostnameLabel]: metadata.name,
+    [zoneLabel]: memberSettings(spec).failureDomain,
+    'kubernetes.io/arch': toDebianArchitecture(status.architecture ?? ''),
   };
 }

@@ -1,14 +1,16 @@
 import { instanceType, memberSettings } from '../../api/defaults.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { allocatableOf } from '../../api/placement/allocatable.ts';
 import type { ResourceDemand } from '../../api/placement/demand.ts';
 import type {
   CompileExpression,
   PlacementReason,
   ProgramInput,
 } from '../../api/placement/placement-program.ts';
-import type { Host } from './ledger.ts';
+import { labelsOfMember, type Host } from './ledger.ts';
 import type { Filter, Rules, Score } from './filter-hosts.ts';
 
 export type PlacementExpressions = (
@@ -70,4 +72,12 @@ function describeHost({
   const { cpus: reservedCpus, memoryBytes: reservedMemoryBytes } = reserved;
   const { groups } = memberSettings(member.spec);
   return { name, labels, groups, instanceCount, cpus, memoryBytes, reservedCpus, reservedMemoryBytes };
+}
+
+/** Returns the member as an expression would see it without any instances. */
+export function describeIdleMember(member: Member): ProgramInput['member'] {
+  const { cpus, memoryBytes } = allocatableOf(member);
+  const { groups } = memberSettings(member.spec);
+  const load = { instanceCount: 0, reservedCpus: 0, reservedMemoryBytes: 0 };
+  return { name: member.metadata.name, labels: labelsOfMember(member), groups, cpus, memoryBytes, ...load };
 }
