@@ -75,6 +75,8 @@ export class Healer {
   readonly #fencingSinceMs = new Map<string, number>();
   /** For each member that is offline, the instances whose standby copies this leader has asked about. */
   readonly #checked = new Map<string, Set<string>>();
+  /** Each Member whose fencing this leader has just begun, as it was written, and the version that this replaces in the cache. */
+  readonly #begun = new Map<string, { readonly replaced: string | undefined; readonly written: Member }>();
 
   constructor(deps: HealerDeps) {
     this.#deps = deps;
@@ -90,12 +92,16 @@ export class Healer {
       hasHealables: cases.some(({ takeover }) => takeover !== undefined),
       areLeasesOver: cases.every(({ takeover }) => takeover !== 'MayRun'),
       fencingMsOf: (other) => this.#measureFencingMs(other),
-      listOthers: () => listMembers().filter(({ metadata }) => metadata.name !== name),
+      listOthers: () =>
+        listMembers()
+          .filter(({ metadata }) => metadata.name !== name)
+          .map((other) => this.#withOwnWrite(other)),
     });
     const state = healing?.state;
     if (!isMemberOffline(member)) {
       this.#fencingSinceMs.delete(name);
       this.#checked.delete(name);
+      this.#begun.delete(name);
     }
     // A new state is stored before it is acted on.
     if (state !== member.status?.healing?.state) return this.#report(member, healing, signal);
@@ -107,6 +113,12 @@ export class Healer {
     const notes = [healing.message, problem, ...(await this.#heal(member, cases, signal))];
     const message = notes.filter((note) => note !== undefined).join('; ');
     return this.#report(member, { ...healing, ...proof, message }, signal);
+  }
+
+  /** Members that fail together are due together, before the cache shows that the first one has taken its turn. */
+  #withOwnWrite(cached: Member): Member {
+    const begun = this.#begun.get(cached.metadata.name);
+    return begun !== undefined && begun.replaced === cached.metadata.resourceVersion ? begun.written : cached;
   }
 
   #measureFencingMs(member: string): number {
@@ -285,6 +297,8 @@ export class Healer {
     if (isDeepStrictEqual(before, healing)) return;
     const draft = { ...stored, status: { ...stored.status, healing } };
     await commitDraft(clusterApi, { resource: members, stored, draft }, signal);
+    if (healing?.state === 'Fencing')
+      this.#begun.set(stored.metadata.name, { replaced: stored.metadata.resourceVersion, written: draft });
     if (before === undefined || healing === undefined || before.message === healing.message) return;
     events.record(stored, healing.state === 'Watched' ? 'Normal' : 'Warning', healing.state, healing.message);
   }

@@ -42,7 +42,7 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     ...differences,
   };
   /** A new leader looks once a second for so long. Answers where the instances are, and what is said of the member. */
-  return async (seconds: number, answer?: (standby: object) => object): Promise<string> => {
+  const lead = async (seconds: number, answer?: (standby: object) => object): Promise<string> => {
     const healer = new Healer(deps);
     const getMember = async () => (await clusterApi.get(members, lost.metadata)) ?? lost;
     for (let count = 0; count < seconds; count += 1) {
@@ -57,6 +57,7 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
     }
     return `${cached.map((one) => one.status?.member).join('')} ${(await getMember()).status?.healing?.message ?? ''}`;
   };
+  return Object.assign(lead, { deps });
 }
 
 const settings = { ...healingSettings(undefined), thresholdMs: 20_000 };
@@ -107,6 +108,27 @@ describe('controllers/healing/healer', () => {
     const lead = openCluster({ listMembers: () => [stuck, buildMember('b')] });
     assert.match(await lead(110), /^aaa .*maxMembers/);
     assert.match(await lead(170), /^bbb/);
+  });
+
+  it('fences one of two members that fail together, although the cache does not show the first write yet', async () => {
+    const status = { conditions: [buildCondition('Online', { status: 'False' })] };
+    const lost = ['a', 'c'].map((name) => buildMember(name, { status }));
+    const clusterApi = new MemoryClusterApi(lost);
+    const cached = [...(await clusterApi.list(members, {})).items];
+    const healer = new Healer({
+      ...openCluster().deps,
+      clusterApi,
+      listMembers: () => [...cached, ...['b', 'd', 'e'].map((name) => buildMember(name))],
+      instancesOn: (member) => [
+        buildInstance(member, { status: { member, epoch: 1, runLease: { epoch: 1, heldBy: 'Guard' } } }),
+      ],
+    });
+    for (const member of cached) await healer.look(member, neverAborted);
+    const { items } = await clusterApi.list(members, {});
+    assert.deepEqual(
+      items.map((one) => one.status?.healing?.state),
+      ['Fencing', 'Waiting'],
+    );
   });
 
   it('heals the other instances when one instance has no eligible member', async () => {
