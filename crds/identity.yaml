@@ -119,9 +119,15 @@ spec:
                       maxLength: 64
                       pattern: ^[0-9a-f]{64}$
             status:
-              description: Nothing is reported yet.
+              description: What the controllers report. The spec takes effect when it is stored, so there is no Ready condition.
               type: object
               properties:
+                observedGeneration:
+                  description: >-
+                    The metadata.generation that this status describes. A lower value
+                    than the object's generation means that the status is out of date.
+                  type: integer
+                  format: int64
                 conditions:
                   description: The conditions that controllers report for this object.
                   type: array

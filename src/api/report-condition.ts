@@ -49,6 +49,14 @@ export function reportCondition(
   return change;
 }
 
+/** Whether the condition exists, and describes an earlier generation. */
+export function isOutdated(
+  { generation }: Pick<ObjectMeta, 'generation'>,
+  condition: Condition | undefined,
+): boolean {
+  return condition !== undefined && condition.observedGeneration !== generation;
+}
+
 /** Returns the delay after which to recheck a stalled object that is not marked `Stalled` yet. */
 export function recheckStalledMs(
   { isStalled }: ConditionText,

@@ -36,6 +36,8 @@ import { createNetworkZoneController } from './network-zone.ts';
 import { createNetworkController } from './network.ts';
 import { createOvnController } from './ovn/ovn.ts';
 import { createPolicyControllers } from './network-policies.ts';
+import { createBackupScheduleController } from './backup-schedule.ts';
+import { createPassiveKindControllers } from './passive-kinds.ts';
 import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
 import { ReachabilityMonitor, type MemberProbe } from './reachability.ts';
@@ -165,6 +167,8 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createFailoverController(clusterView, { ...tools, ...fenceAgents, clusterApi }),
     createImageController(clusterView, { ...tools, clusterApi }),
     createProfileController(clusterView, tools),
+    createBackupScheduleController(informers, tools),
+    ...createPassiveKindControllers(informers, tools),
     ...sharedKinds.map((kind) => createSharingController(kind, informers, clusterApi, tools)),
     createSnapshotController(clusterView, { ...tools, clusterApi }),
     createSnapshotScheduleController(

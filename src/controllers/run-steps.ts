@@ -1,6 +1,6 @@
 import type { ConditionText } from '../api/conditions.ts';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
-import { reportCondition } from '../api/report-condition.ts';
+import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Outcome, Step } from '../reconcilers/step.ts';
 
@@ -27,7 +27,7 @@ export interface ConditionChange {
 
 /**
  * Runs the steps in order, writes one condition per step from its outcome, and stops at the first that is not
- * settled. Conditions of steps that were not reached stay as they are.
+ * settled. Conditions of steps that were not reached keep their verdict.
  */
 export async function runSteps<T extends HasConditions, Deps>(
   steps: readonly Step<T, Deps>[],
@@ -48,12 +48,14 @@ export async function runSteps<T extends HasConditions, Deps>(
     if (news !== undefined)
       changed.push({ condition: news, isProblem, isBookkeeping: isBookkeeping || isProgress });
   };
-  for (const step of steps) {
+  for (const [index, step] of steps.entries()) {
     signal.throwIfAborted();
     try {
       const outcome = await step.run(draft, deps, signal);
       const conditionText = conditionTextOf(outcome, step.condition);
       note(step, conditionText, outcome.kind === 'blocked');
+      if (outcome.kind !== 'settled' && step.condition !== undefined)
+        keepCurrent(draft, steps.slice(index + 1));
       if (outcome.kind === 'waiting')
         return { changed, unsettled: conditionText, recheckMs: outcome.recheckMs };
       if (outcome.kind === 'blocked') return { changed, unsettled: conditionText };
@@ -69,6 +71,22 @@ export async function runSteps<T extends HasConditions, Deps>(
     }
   }
   return { changed };
+}
+
+/**
+ * A step has reported why the later ones cannot run for this generation, so their last verdicts stand, and a client that
+ * waits for one of them must not hang. `Ready` is left to the summary, which says that the object is not ready.
+ */
+function keepCurrent(
+  { metadata, status }: HasConditions,
+  unreached: readonly { readonly condition?: string }[],
+): void {
+  const { generation } = metadata;
+  for (const known of status.conditions ?? []) {
+    const isUnreached =
+      known.type !== readyCondition && unreached.some((one) => one.condition === known.type);
+    if (isUnreached && generation !== undefined) known.observedGeneration = generation;
+  }
 }
 
 /** Sets a condition, and returns it if its status or reason changed. */

@@ -251,7 +251,8 @@ async function writeStatus(
     )
       throw new Error('another member has taken over the restore');
     const status = { ...structuredClone(stored.status), reading: undefined, ...fields };
-    const text = { reason, message: sanitizeAndTruncateLine(message, 2_000) };
+    const observedGeneration = stored.metadata.generation;
+    const text = { reason, message: sanitizeAndTruncateLine(message, 2_000), observedGeneration };
     const isSuccess = fields.phase === 'Succeeded';
     setCondition(
       status,

@@ -64,9 +64,13 @@ export interface IdentityTrustToken {
   sha256: string;
 }
 /**
- * Nothing is reported yet.
+ * What the controllers report. The spec takes effect when it is stored, so there is no Ready condition.
  */
 export interface IdentityStatus {
+  /**
+   * The metadata.generation that this status describes. A lower value than the object's generation means that the status is out of date.
+   */
+  observedGeneration?: number | undefined;
   /**
    * The conditions that controllers report for this object.
    */

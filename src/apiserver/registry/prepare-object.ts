@@ -1,6 +1,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, type StatusCause } from '../../api/api-error.ts';
+import { advanceConditions } from '../../api/condition-generations.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
@@ -95,21 +96,15 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
   const before = metadataOf(stored).generation ?? 1;
   if (isDeepStrictEqual(content(served, object), content(served, stored)))
     return withMetadata(object, { ...metadata, generation: before });
-  return doubtReady(served, withMetadata(object, { ...metadata, generation: before + 1 }));
+  const generation = before + 1;
+  return withAdvancedConditions(served, withMetadata(object, { ...metadata, generation }), generation);
 }
 
-/**
- * Sets `Ready` to Unknown in the same write as a spec change, because many clients wait for it without checking its
- * generation. Only for Muster's kinds: a third-party controller might never set it back.
- */
-function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
+/** Only for Muster's kinds: a third-party controller might never set `Ready` back. */
+function withAdvancedConditions({ group }: ServedKind, object: JsonObject, generation: number): JsonObject {
   const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // the stored status, which was validated when written
   if (group !== musterGroup || status?.conditions === undefined) return object;
-  const doubt = { status: 'Unknown', reason: 'Changed', message: 'the change has not been reconciled yet' };
-  const conditions = status.conditions.map((known) =>
-    known.type === 'Ready' ? { ...known, ...doubt } : known,
-  );
-  return { ...object, status: { ...status, conditions } };
+  return { ...object, status: { ...status, conditions: advanceConditions(status.conditions, generation) } };
 }
 
 /** Returns the parts whose change increments the generation: everything except metadata, and except a status subresource. */

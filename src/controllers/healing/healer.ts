@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
+import { isOutdated, reportCondition } from '../../api/report-condition.ts';
 import type { HealingSettings } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
@@ -160,15 +161,13 @@ export class Healer {
     signal: AbortSignal,
   ): Promise<void> {
     const lease = needsRunLease(healable) ? decideLease(instance, state) : undefined;
-    const isTold = isSameMessage(
-      findCondition(instance.status, healableCondition)?.message,
-      healable?.message,
-    );
+    const told = findCondition(instance.status, healableCondition);
+    const isTold = isSameMessage(told?.message, healable?.message) && !isOutdated(instance.metadata, told);
     if (isTold && isDeepStrictEqual(lease, instance.status?.runLease)) return;
     await this.#change(instance, signal, ({ status }) => {
       status.runLease = lease;
       if (healable !== undefined)
-        setCondition(status, { type: healableCondition, ...healable }, this.#deps.clock.now());
+        reportCondition(instance.metadata, status, healableCondition, healable, this.#deps.clock.now());
       else status.conditions = status.conditions?.filter(({ type }) => type !== healableCondition);
     });
   }

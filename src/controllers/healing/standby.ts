@@ -3,7 +3,8 @@ import { buildCapture, buildGroupCapture, nameCapture } from '../../api/capture/
 import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
 import { lacksFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
-import { findCondition, setCondition } from '../../api/conditions.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { reportCondition } from '../../api/report-condition.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
@@ -130,7 +131,7 @@ async function reconcileStatus(
   const fresh = verdict && describeStandby(draft, verdict, { ...facts, problem });
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== standbyFreshCondition);
-  else setCondition(status, { type: standbyFreshCondition, ...fresh }, nowMs);
+  else reportCondition(stored.metadata, status, standbyFreshCondition, fresh, nowMs);
   const written = await commitDraft(clusterApi, { resource: instances, stored, draft }, signal);
   // A volume that was just attached is not worth a warning, because the next copy has it.
   const isAtRisk =

@@ -1,5 +1,6 @@
 import { ignoreReasons } from '../../api/api-error.ts';
-import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
+import { findCondition, type ConditionText } from '../../api/conditions.ts';
+import { isOutdated, reportCondition } from '../../api/report-condition.ts';
 import { instances, instanceSets } from '../../api/generated/resources.ts';
 import { survivableCondition } from '../../api/healing/survivable.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -74,11 +75,12 @@ async function report(
   signal: AbortSignal,
 ): Promise<void> {
   const before = findCondition(stored.status, survivableCondition);
-  if (before?.status === verdict?.status && isSameMessage(before?.message, verdict?.message)) return;
+  const isSame = before?.status === verdict?.status && isSameMessage(before?.message, verdict?.message);
+  if (isSame && !isOutdated(stored.metadata, before)) return;
   const status = structuredClone(stored.status ?? {});
   if (verdict === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== survivableCondition);
-  else setCondition(status, { type: survivableCondition, ...verdict }, clock.now());
+  else reportCondition(stored.metadata, status, survivableCondition, verdict, clock.now());
   const resource: Resource<KubernetesObject> = isInstanceSet(stored) ? instanceSets : instances;
   const draft = { ...stored, status };
   // A write conflict is ignored, because the conflicting change triggers another pass.

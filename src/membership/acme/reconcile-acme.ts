@@ -72,9 +72,11 @@ export async function reconcileAcme(deps: AcmeLoopDeps, signal: AbortSignal): Pr
     },
   });
   const unsubscribe = deps.clusters.subscribe(({ before, after }) => {
-    if (before !== undefined && digestOf(acmeSettings(before)) === digestOf(acmeSettings(after))) return;
-    changed.abort(new Error('the settings have changed'));
-    queue.add(clusterName);
+    const isSame = before !== undefined && digestOf(acmeSettings(before)) === digestOf(acmeSettings(after));
+    if (!isSame) changed.abort(new Error('the settings have changed'));
+    // Other changes only need the condition to be reported for their generation.
+    const isEdited = before?.metadata.generation !== after?.metadata.generation;
+    if (!isSame || (isEdited && after?.spec?.acme !== undefined)) queue.add(clusterName);
   });
   if (deps.clusters.get(clusterName) !== undefined) queue.add(clusterName);
   await Promise.all([queue.run(signal), events.run(signal)]).finally(unsubscribe);
@@ -94,7 +96,7 @@ async function pass(deps: PassDeps, signal: AbortSignal): Promise<WorkResult> {
     status: cluster?.status?.acme,
     nowMs: clock.now(),
   });
-  await notify(deps, plan.kind === 'off' ? undefined : plan, signal);
+  await notify(deps, plan.kind === 'off' ? undefined : plan, signal, cluster?.metadata.generation);
   if (plan.kind === 'off') return {};
   if (plan.kind === 'rest') return { recheckMs: Math.min(plan.untilMs - clock.now(), lookEveryMs) };
   await attempt(deps, settings, plan.status, signal);
@@ -128,8 +130,16 @@ async function attempt(
   }
 }
 
-/** Writes the ACME status. Retries on conflict, so that a concurrent write to the Cluster does not lose the CA's response. */
-async function notify(deps: PassDeps, report: AcmeReport | undefined, signal: AbortSignal): Promise<void> {
+/**
+ * Writes the ACME status. Retries on conflict, so that a concurrent write to the Cluster does not lose the CA's response.
+ * Without `generation`, the condition keeps its own.
+ */
+async function notify(
+  deps: PassDeps,
+  report: AcmeReport | undefined,
+  signal: AbortSignal,
+  generation?: number,
+): Promise<void> {
   const { clusterApi, clock } = deps;
   const stored = await clusterApi.get(clusters, { name: clusterName }, signal);
   if (stored === undefined) return;
@@ -139,13 +149,17 @@ async function notify(deps: PassDeps, report: AcmeReport | undefined, signal: Ab
   status.acme = report?.status;
   if (report === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== conditionType);
-  if (conditionText !== undefined)
-    setCondition(status, { type: conditionType, ...conditionText }, clock.now());
+  const known = findCondition(status, conditionType);
+  const text =
+    conditionText ?? (known && { status: known.status, reason: known.reason, message: known.message });
+  const observedGeneration = generation ?? known?.observedGeneration;
+  if (text !== undefined)
+    setCondition(status, { type: conditionType, ...text, observedGeneration }, clock.now());
   try {
     await commit(clusterApi, { resource: clusters, stored, draft, fieldManager }, signal);
   } catch (error) {
     if (!isApiError(error, 'Conflict')) throw error;
-    return notify(deps, report, signal);
+    return notify(deps, report, signal, generation);
   }
   if (conditionText !== undefined) announce(deps, stored, conditionText);
 }

@@ -73,6 +73,7 @@ export function describeLink(link: ClusterLink, finding: LinkCheckResult, nowMs:
     : found;
   const status: Status = {
     ...facts,
+    observedGeneration: link.metadata.generation,
     type: linkTypeOf(link),
     identityStatus: finding.kind === 'pending' ? 'pending' : 'active',
     fingerprint: finding.fingerprint,

@@ -36,7 +36,7 @@ export const evacuate = defineAction({
         isDone: (one) => one?.status?.state === (isReturning ? 'Online' : 'Evacuated'),
       },
     );
-    // maintenance.md: only an instance with a host device is meant to be stopped in place.
+    // maintenance.md: only an instance with a host device, or that a strict group keeps off the other members, is meant to be stopped in place.
     const left = running.find(({ metadata }) => {
       const { spec, status, metadata: now } = run.observer.get(instances, metadata.name) ?? {};
       return (
@@ -44,6 +44,7 @@ export const evacuate = defineAction({
         status?.evacuation?.hold !== undefined &&
         status.member === member &&
         spec?.running !== false &&
+        spec?.placement?.placementGroup === undefined &&
         spec?.devices?.['granted'] === undefined
       );
     });

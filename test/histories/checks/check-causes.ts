@@ -1,7 +1,8 @@
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
-import type { Observer } from '../record/observer.ts';
+import { listStaleReports } from '../../support/generations.ts';
+import { observed, type Observer } from '../record/observer.ts';
 import type { PoolEntry } from '../record/read-pools.ts';
 import type { Violation } from '../record/recording.ts';
 import type { Guest } from '../world.ts';
@@ -73,9 +74,24 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
   return [
     ...unready,
     ...checkHealth(observer),
+    ...(facts.isRepaired ? listOutdated(observer) : []),
     ...(facts.isRepaired ? unfinished : []),
     ...observer.list(kinds.instances).flatMap((instance) => compareWithHosts(instance, facts)),
   ];
+}
+
+function listOutdated(observer: Observer): readonly Problem[] {
+  return observed
+    .flatMap((resource) => observer.list(resource))
+    .filter(
+      ({ metadata }) => metadata.deletionTimestamp === undefined && !metadata.name.includes('.standby-'),
+    )
+    .flatMap((object) =>
+      listStaleReports(object).map((stale) => ({
+        rule: `outdated ${object.kind}`,
+        message: `${object.kind} ${object.metadata.name}: ${stale}`,
+      })),
+    );
 }
 
 function compareWithHosts({ metadata: { name }, status }: Instance, { guests }: Facts): readonly Problem[] {

@@ -16,6 +16,7 @@ export const observed: readonly Resource<KubernetesObject>[] = [
   kinds.networkPorts,
   kinds.networks,
   kinds.operations,
+  kinds.placementGroups,
   kinds.profiles,
   kinds.snapshots,
   kinds.storagePools,

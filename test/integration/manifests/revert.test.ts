@@ -1,8 +1,4 @@
 import assert from 'node:assert/strict';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { cp } from 'node:fs/promises';
-import path from 'node:path';
 
 import { roleBindings } from '../../../src/api/builtin.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
@@ -10,7 +6,6 @@ import * as ours from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { findRemovalRule } from '../../../src/api/removal/find-removal-rule.ts';
 import { builtInKinds } from '../../../src/apiserver/schema/builtin/built-in-kinds.ts';
-import { describeRef, refOf } from '../../../src/manifests/object-ref.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { limitFinders } from '../../../src/plan/prune/list-limited.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
@@ -19,15 +14,11 @@ import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { createRandom } from '../../proof/random.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
-import { GitSite, type SiteRepository } from '../../support/members/git-site.ts';
+import type { GitSite, SiteRepository } from '../../support/members/git-site.ts';
 import { buildObject } from '../../support/plan.ts';
-import { WebhookServer } from '../../support/servers/webhook-server.ts';
-import {
-  listSiteObjects,
-  siteNamespace,
-  undeclarableKinds,
-  type SiteObject,
-} from '../../support/workloads/site-manifests.ts';
+import { siteNamespace, undeclarableKinds, type SiteObject } from '../../support/workloads/site-manifests.ts';
+import { fileOf, nameOf, startWholeSite } from '../../support/workloads/start-whole-site.ts';
+import { checkGenerations } from '../../support/workloads/check-generations.ts';
 
 const storedKinds = [
   ...Object.values(ours),
@@ -38,8 +29,6 @@ const storedKinds = [
       apiVersion: group === '' ? version : `${group}/${version}`,
     })),
 ];
-const nameOf = ({ object }: SiteObject): string => describeRef(refOf(object));
-const fileOf = (one: SiteObject): string => `${nameOf(one).replaceAll(/\W/g, '-')}.yaml`;
 const seeds = [1, 2, 3, 4];
 
 describe('manifests: a revert undoes a prune', function () {
@@ -134,30 +123,7 @@ describe('manifests: a revert undoes a prune', function () {
   }
 
   before(async () => {
-    site = opened.use(await GitSite.start());
-    const webhook = opened.use(await WebhookServer.start());
-    const dns = opened.use(createSocket('udp4').bind(0, '127.0.0.1'));
-    await once(dns, 'listening');
-    const imports = path.join(site.daemons.dataDir('n1'), 'import');
-    await cp(path.join(imports, 'default'), path.join(imports, siteNamespace), { recursive: true });
-    const backups = path.join(site.daemons.root, 'backups');
-    all = listSiteObjects({
-      webhookUrl: webhook.url,
-      gitUrl: site.server.url,
-      dnsPort: dns.address().port,
-      backups,
-    });
-    repository = await site.addRepository('platform', 'cluster-admin');
-    // An Operation is refused until its instance exists.
-    assert.doesNotMatch(await add(all.filter(({ object }) => object.kind !== 'Operation')), /^CommitRefused/);
-    await add(all);
-    await eventually('the site', 30_000, async () => {
-      assert.match(await repository.sync(), /^Applied/, JSON.stringify((await repository.read()).problems));
-      assert.deepEqual(
-        (await readWorkloads()).map((one) => one.at(-1)),
-        [true, true, true],
-      );
-    });
+    ({ site, repository, all } = await startWholeSite(opened));
     await repository.change({ hold: 'DataLoss' });
     // A binding that is not in Git, as a tenant creates it for a pipeline.
     await site.api.create(
@@ -235,4 +201,10 @@ describe('manifests: a revert undoes a prune', function () {
       const random = createRandom(seed);
       await removeAndRevert(all.filter(() => random.next() < seed / (seeds.length + 1)));
     });
+
+  // test/slow/generations.test.ts makes every edit.
+  it('leaves every kind following its generation', async () => {
+    await repository.change({ suspend: true });
+    for (const { object } of all) await checkGenerations(site, object, 1);
+  });
 });

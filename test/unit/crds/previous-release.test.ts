@@ -14,6 +14,9 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
 const harmless: Readonly<Record<string, string>> = {
+  'ClusterLink.status.observedGeneration': 'only a report, which nothing acts on',
+  'Identity.status.observedGeneration': 'only a report, which nothing acts on',
+  'ImageRemote.status.observedGeneration': 'only a report, which nothing acts on',
   'BackupSchedule.status.tampering': 'only a report, which nothing acts on',
   'BackupSchedule.status.versionList.digest': 'without it, the list is found by its version ID alone',
   'GitRepository.status.overruled': 'only a report, which nothing acts on',
