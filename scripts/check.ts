@@ -33,6 +33,7 @@ const checks: readonly Check[] = [
     verify: verifyCruised,
   },
   { name: 'shell scripts', command: [process.execPath, 'scripts/check-shell.ts'] },
+  { name: 'names in comments', command: [process.execPath, 'scripts/check-comments.ts'] },
   { name: 'unused code', command: [bin('knip')] },
   { name: 'format', command: [bin('prettier'), '--check', '--cache', '--log-level', 'warn', '.'] },
 ];

@@ -1,4 +1,4 @@
-// The rules of typescript-eslint's `strictTypeChecked` that take no options. Oxlint has no such preset.
+// The rules of typescript-eslint's strictTypeChecked that take no options. Oxlint has no such preset.
 const general = `
   no-var prefer-const prefer-rest-params prefer-spread no-array-constructor no-unused-expressions
   no-useless-constructor`;

@@ -32,7 +32,7 @@ interface LevelLimits {
   readonly requests: number;
   /** The maximum number of concurrent watches and other streams per user. */
   readonly streamsPerUser: number;
-  /** Whether each user gets only a share of the requests and streams: see `Counts.hasShareFor`. */
+  /** Whether each user gets only a share of the requests and streams: see `KeyedCounters.hasShareFor`. */
   readonly isShared: boolean;
 }
 

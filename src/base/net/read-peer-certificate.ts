@@ -6,7 +6,7 @@ export interface PeerCertificateSource {
 }
 
 /**
- * Node 24's `getPeerX509Certificate` never frees the rest of the chain, and so leaks 8 kB for each certificate that a peer
+ * Node 24's getPeerX509Certificate never frees the rest of the chain, and so leaks 8 kB for each certificate that a peer
  * adds.
  */
 export function readPeerCertificate(

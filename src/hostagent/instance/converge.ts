@@ -62,7 +62,7 @@ interface LifecycleDeps {
 }
 
 /**
- * Each step records what it learns in the `Pass` of this reconcile. An error skips the remaining steps, and
+ * Each step records what it learns in its `InstanceReconcileState`. An error skips the remaining steps, and
  * is reported in the status.
  */
 const steps: readonly ((

@@ -19,7 +19,7 @@ export interface GroupResult {
   readonly failures: ReadonlyMap<SnapshotGroupEntry, unknown>;
 }
 
-/** The disks whose drivers are ready for the freeze, each with the arguments of its `Writers.pause`. */
+/** The disks whose drivers are ready for the freeze, each with the arguments of its `VolumeWriters.pause`. */
 type Prepared = Map<SnapshotGroupEntry, Parameters<VolumeWriters['pause']>>;
 
 const copiesAtOnce = 4;

@@ -7,7 +7,7 @@ import { type StandbyDisk, nameStandbySlotVolume } from './name-standby-slot-vol
 import { type StandbyRecord, idOfRecord } from './standby-records.ts';
 
 export interface StandbyBases {
-  /** See `Reception.bases`. */
+  /** See `ReceiveVolumeRequest.bases`. */
   list(pool: string, volume: string): Promise<readonly string[]>;
   /** Returns the steps that precede the deletion of this volume. */
   planKeeping(pool: string, volume: string): Promise<readonly StorageStep[]>;

@@ -158,7 +158,7 @@ export interface FilesPass {
   readonly isUnrelated?: boolean;
   /** The two trees can be compared by their fingerprints instead: see `refresh-files.ts`. */
   readonly hasPairs?: boolean;
-  /** See `Trees.hasSubvolumes`. */
+  /** See `DirectoryTreeBackend.hasSubvolumes`. */
   readonly hasSubvolumes?: true | undefined;
 }
 

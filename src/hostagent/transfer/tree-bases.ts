@@ -1,4 +1,4 @@
-// The local copies from which the transfer of a tree starts: see `Reception.bases`.
+// The local copies from which the transfer of a tree starts: see `ReceiveVolumeRequest.bases`.
 import { join } from 'node:path';
 
 import type { IdMap } from '../id-map.ts';

@@ -23,7 +23,7 @@ interface Recording {
 }
 
 const maxFileBytes = 16 * 1024 ** 2;
-/** The memory limit for all recordings. One namespace may use half of it: see `Counts.hasShareFor`. */
+/** The memory limit for all recordings. One namespace may use half of it: see `KeyedCounters.hasShareFor`. */
 const maxTotalBytes = 128 * 1024 ** 2;
 /** The minimum size that a recording is charged, so that the memory limit also bounds the number of empty ones. */
 const minFileBytes = 16 * 1024;

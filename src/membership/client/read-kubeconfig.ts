@@ -156,7 +156,7 @@ function readPem({ fields, directory }: KubeconfigEntry, field: string): string 
   return data === undefined ? undefined : Buffer.from(data, 'base64').toString();
 }
 
-/** Drops undefined values, as `exactOptionalPropertyTypes` requires. */
+/** Drops undefined values, as exactOptionalPropertyTypes requires. */
 function defined<K extends string>(values: Record<K, string | undefined>): Partial<Record<K, string>> {
   const entries = Object.entries<string | undefined>(values).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Partial<Record<K, string>>; // the filter removed the undefined ones

@@ -27,7 +27,7 @@ export function encodeListFromStoredBytes(
   return Buffer.concat([...pieces, end]);
 }
 
-/** Produces the same output as `Tabulator.table`, from stored bytes like `encodeListFromStoredBytes`, because most of a row is metadata. */
+/** Produces the same output as `TableBuilder.table`, from stored bytes like `encodeListFromStoredBytes`, because most of a row is metadata. */
 export function encodeTableFromStoredBytes(
   entries: readonly StoredEntry[],
   metadata: JsonObject,

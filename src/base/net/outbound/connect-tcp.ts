@@ -7,7 +7,7 @@ const staggerMs = 250;
 const maxAddresses = 16;
 
 /**
- * Connects to the address that answers first (RFC 8305). Node's `autoSelectFamily` abandons an attempt when it starts the
+ * Connects to the address that answers first (RFC 8305). Node's autoSelectFamily abandons an attempt when it starts the
  * next one, so it cannot reach a distant server if the last address is unreachable. Here earlier attempts continue.
  */
 export async function connectTcp(

@@ -18,7 +18,7 @@ export interface LxcConfigPaths {
   readonly directory: string;
   /** The program that attaches its devices; see `buildBootScript`. */
   readonly plugDevices: string;
-  /** See `Limiter`. */
+  /** See `CgroupHostFacts.disk`. */
   readonly disk?: string | undefined;
   /** The IDs that own the root file system. */
   readonly ids: IdMap;

@@ -71,7 +71,7 @@ export class Machine {
   /** A stateful stop in progress. It is recorded only when it is done, so after a restart of musterd it is requested again. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
-  /** The value of `Pauses.stillMs` when the shutdown was requested. */
+  /** The value of `VmPauseController.stillMs` when the shutdown was requested. */
   #stillAtStopMs = 0;
   #isMemoryInUse = false;
   #changed = Promise.resolve();

@@ -15,7 +15,7 @@ export interface NetworkFacts {
   readonly nics: readonly ResolvedNic[];
   /** The spec has NICs, and the instance runs with none. */
   readonly isDetached?: boolean;
-  /** See `Pass.missing`. */
+  /** See `InstanceReconcileState.missing`. */
   readonly missing?: readonly string[] | undefined;
 }
 

@@ -60,7 +60,7 @@ export interface ChangeTracker {
 }
 
 export interface DiskWithChangeBaseline extends Disk {
-  /** See `Cloning.mark`. */
+  /** See `CloneOptions.mark`. */
   readonly mark: string;
 }
 

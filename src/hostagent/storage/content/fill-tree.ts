@@ -28,7 +28,7 @@ interface Filling {
   readonly draft: string;
   readonly own: IdMap;
   readonly entries: readonly string[];
-  /** The directory will hold the disk of a VM or block volume: see `Trees.make`. */
+  /** The directory will hold the disk of a VM or block volume: see `DirectoryTreeBackend.make`. */
   readonly isForDisk?: boolean;
 }
 

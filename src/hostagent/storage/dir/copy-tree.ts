@@ -39,7 +39,7 @@ interface Survey {
   readonly needs: TreeCopyRequirements;
 }
 
-/** See `Trees.copy`. */
+/** See `DirectoryTreeBackend.copy`. */
 export async function copyTree(deps: CopyDeps, copy: Copy, signal: AbortSignal): Promise<void> {
   await copyAll(deps, copy, await survey(deps, copy, signal), signal);
   await flushFiles(deps.files, copy.directory, signal);

@@ -19,7 +19,7 @@ export interface PoolCallContext extends MountedTools {
   readonly pool: PoolRef;
   readonly signal: AbortSignal;
   readonly report: ReportProgress;
-  /** See `Cloning.onFixed`. */
+  /** See `CloneOptions.onFixed`. */
   readonly onFixed?: () => void;
   readonly turns: KeyedMutex;
   /** The name that a replaced volume gets, instead of being deleted. */

@@ -16,7 +16,7 @@ import {
 } from './pool-call-context.ts';
 import { mountForReading } from './send-disk.ts';
 
-/** See `Cloning.mark`. */
+/** See `CloneOptions.mark`. */
 export function nameChangeBaseline({ snapshot }: SnapshotRef): string {
   return `muster-at-${sha256Hex(snapshot).slice(0, 16)}`;
 }
