@@ -49,7 +49,7 @@ export function describeDeletionWait(object: ObjectWithConditions, isOffline: bo
       : { text: `member ${failed.name} reports: ${failed.message ?? ''}`, isBlocked: true };
   }
   const member = valueAt(object, ['status', 'member']);
-  const foreign = finalizers.filter((one) => !one.startsWith(`${musterGroup}/`));
+  const foreign = listForeignFinalizers(object);
   if (foreign.length > 0)
     return { text: `it waits for the finalizer ${foreign.join(', ')}`, isBlocked: true };
   if (typeof member === 'string')
@@ -57,8 +57,16 @@ export function describeDeletionWait(object: ObjectWithConditions, isOffline: bo
       text: `it waits for member ${member}${isOffline ? ', which is offline' : ''}`,
       isBlocked: isOffline,
     };
+  const contents = findCondition(object.status, 'NamespaceContentRemaining')?.message;
   const rest = finalizers.length === 0 ? 'its contents' : `the finalizer ${finalizers.join(', ')}`;
-  return { text: `it waits for ${rest}`, isBlocked: false };
+  return { text: `it waits for ${rest}${contents === undefined ? '' : ` (${contents})`}`, isBlocked: false };
+}
+
+/** Returns the finalizers that another program has to remove. */
+export function listForeignFinalizers({
+  metadata: { finalizers = [] },
+}: Pick<KubernetesObject, 'metadata'>): readonly string[] {
+  return finalizers.filter((one) => !one.startsWith(`${musterGroup}/`));
 }
 
 interface MemberPart {

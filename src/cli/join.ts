@@ -1,4 +1,4 @@
-import { decodeJoinToken } from '../api/formats/join-token.ts';
+import { decodeJoinToken, suggestNewToken, type JoinToken } from '../api/formats/join-token.ts';
 import { findNonRootUserProblem } from '../base/find-non-root-user-problem.ts';
 import { readSecret } from '../base/read-secret.ts';
 import type { MemberConfigEntry } from '../membership/client/join-protocol.ts';
@@ -35,7 +35,7 @@ export async function joinHost(flags: JoinFlags): Promise<void> {
     throw new UsageError('pass --key-file FILE and --address-of-member HOST:PORT together');
   if (keyFile === undefined && discover === (token !== undefined))
     throw new UsageError('pass either --discover or --token TOKEN, or --key-file FILE');
-  if (token !== undefined) refuseOtherName(decodeJoinToken(token).serverName, flags.name);
+  if (token !== undefined) refuseOtherName(decodeJoinToken(token), flags.name);
   const detected = detectHost();
   const address = withPort(flags.address ?? detected.address, '--address');
   const name = flags.name ?? detected.name;
@@ -55,9 +55,10 @@ async function readKeyFlags(
   return { key: await readKeyFile(keyFile), name, addressOfMember: member, waitSeconds };
 }
 
-function refuseOtherName(granted: string, wanted = granted): void {
+function refuseOtherName(token: JoinToken, wanted = token.serverName): void {
+  const { serverName: granted } = token;
   if (wanted === granted) return;
   throw new UsageError(
-    `this token is for member ${granted}, not ${wanted}; omit --name, or create a token with "muster cluster add ${wanted}" on a member`,
+    `this token is for member ${granted}, not ${wanted}; omit --name, or create a token with "${suggestNewToken({ ...token, serverName: wanted })}" on a member`,
   );
 }

@@ -13,7 +13,10 @@ import { MapFieldReader } from '../documents/fields.ts';
 import { readBody } from '../lxd/forms/lxd-form.ts';
 import { projectForm } from '../lxd/forms/project-form.ts';
 import { withKeyErrorLocation } from '../lxd/key-error.ts';
+import { describeDeletionWait } from '../api/pending-deletion.ts';
+import { instanceCommandMs } from './instance/shared/wait-for-instance.ts';
 
+const marginMs = 10_000;
 const namesShown = 5;
 
 export async function listProjects(
@@ -89,6 +92,11 @@ async function waitUntilGone(connection: ClusterConnection, name: string, uid: s
   await watchUntil(connection, namespaces, { name }, (seen) => {
     if (seen?.metadata.uid !== uid) return true;
     const left = seen.status?.conditions?.find(({ status }) => status === 'True')?.message;
+    // Before the command's own limit, which would not say what is left.
+    if (performance.now() - startMs > instanceCommandMs - marginMs)
+      throw new Error(
+        `the deletion of Namespace ${name} is pending: ${describeDeletionWait(seen, false).text}`,
+      );
     if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${left ?? 'being emptied'}`);
     return undefined;
   });

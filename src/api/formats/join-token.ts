@@ -13,6 +13,8 @@ export interface JoinToken {
   readonly secret: string;
   /** When the token expires, in RFC 3339. */
   readonly expiresAt: string;
+  /** Only for advice, because the cluster forgets an expired token. The role comes from the token's Secret. */
+  readonly isWitness?: true;
 }
 
 export class JoinTokenError extends OperatorError {}
@@ -20,7 +22,9 @@ export class JoinTokenError extends OperatorError {}
 export function encodeJoinToken(token: JoinToken): string {
   const { serverName, fingerprint, addresses, secret, expiresAt } = token;
   const fields = { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt };
-  return Buffer.from(JSON.stringify(fields)).toString('base64');
+  return Buffer.from(JSON.stringify({ ...fields, ...(token.isWitness && { role: 'witness' }) })).toString(
+    'base64',
+  );
 }
 
 /** Throws a `JoinTokenError` that names the missing part and never quotes the token. */
@@ -44,7 +48,21 @@ export function decodeJoinToken(text: string): JoinToken {
     fingerprint: fingerprint.toLowerCase(),
     // Older issuers omit it. That is harmless, because the cluster checks the expiry itself.
     expiresAt: isText(expiresAt) ? expiresAt : '',
+    ...(fields['role'] === 'witness' && { isWitness: true }),
   };
+}
+
+/** Returns the command that creates a token like this one. */
+export function suggestNewToken({
+  serverName,
+  isWitness,
+}: Pick<JoinToken, 'isWitness' | 'serverName'>): string {
+  return `muster cluster add ${serverName}${isWitness ? ' --witness' : ''}`;
+}
+
+/** Returns the command for the host of a Member that has a pre-shared key, and so gets no token. */
+export function suggestJoinWithKey(memberName: string): string {
+  return `muster join --key-file FILE --address-of-member HOST:PORT --name ${memberName}`;
 }
 
 function parseFields(text: string): Readonly<Record<string, unknown>> {

@@ -12,6 +12,7 @@ import {
   isExitStatusOverridden,
   shouldRun,
 } from './should-run.ts';
+import { listForeignFinalizers } from '../pending-deletion.ts';
 
 export interface WaitingProgress {
   readonly kind: 'waiting';
@@ -32,7 +33,15 @@ export type Progress =
 
 /** Classifies whether the object matches its spec. A status for an earlier generation is ignored. */
 export function classifyProgress({ metadata, status }: Instance | StorageVolume): Progress {
-  if (metadata.deletionTimestamp !== undefined) return wait(findDeletionTrouble({ metadata, status }));
+  if (metadata.deletionTimestamp !== undefined) {
+    const foreign = listForeignFinalizers({ metadata });
+    const isOnlyForeign = foreign.length > 0 && foreign.length === metadata.finalizers?.length;
+    return wait(
+      isOnlyForeign
+        ? { message: `waiting for the finalizer ${foreign.join(', ')}` }
+        : findDeletionTrouble({ metadata, status }),
+    );
+  }
   if ((status?.observedGeneration ?? -1) < (metadata.generation ?? 0)) {
     const member = status?.member;
     return wait({

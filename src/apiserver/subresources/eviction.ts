@@ -52,7 +52,7 @@ export async function evictInstance(
       name: member,
     });
     // Skip the check in a dry run, because `kubectl drain --dry-run` has not really cordoned the member.
-    if (!isDryRun) requireCordon(deps, member);
+    if (!isDryRun) requireCordon(deps, member, instance);
     requireBudget(deps, instance);
     const noted = { from: member, ...evacuation, evictedFrom: [...(evacuation?.evictedFrom ?? []), member] };
     const input = { ...instance, status: { ...instance.status, evacuation: noted } };
@@ -72,12 +72,12 @@ export async function evictInstance(
   };
 }
 
-function requireCordon({ store }: WriteDeps, name: string): void {
+function requireCordon({ store }: WriteDeps, name: string, { metadata }: Instance): void {
   const member = viewStore(store).get(members, { name });
   if (member !== undefined && isCordoned(member)) return;
   throw apiError(
     'Conflict',
-    `member ${name} is not cordoned, so the instance would return at once: use "muster move" to move it permanently`,
+    `member ${name} is not cordoned, so the instance would return at once: use "muster move ${metadata.name} -n ${metadata.namespace ?? ''} --target MEMBER" to move it permanently`,
   );
 }
 

@@ -14,6 +14,7 @@ import { maxTimeoutMs, type GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { listDrainingDisks } from './disks.ts';
 import { confirmForcedRemoval, findDataLostByRemoval, reportRemoved } from '../cluster/remove.ts';
+import { suggestCommand } from '../shared/suggest-command.ts';
 
 interface RemoveFlags extends GlobalFlags {
   readonly force?: true;
@@ -25,9 +26,9 @@ export async function removeFromCloud(name: string, flags: RemoveFlags): Promise
   const { kubeconfig, force = false } = flags;
   await withCluster(kubeconfig, (connection) => requestRemoval(connection, name, flags), maxTimeoutMs);
   await waitForCloudObjects(kubeconfig, async (now, { clusterApi, signal }) =>
-    listAwaited(now, await clusterApi.get(members, { name }, signal)),
+    listAwaited(now, await clusterApi.get(members, { name }, signal), flags),
   );
-  reportRemoved(name, force);
+  reportRemoved(name, force, flags);
 }
 
 async function requestRemoval(
@@ -61,7 +62,11 @@ async function requestRemoval(
     console.error(`Its CephDisks are deleted once Ceph has restored all copies${lack ? `: ${lack}` : ''}`);
 }
 
-function listAwaited(now: CloudObjects, member: Member | undefined): readonly AwaitedObject[] {
+function listAwaited(
+  now: CloudObjects,
+  member: Member | undefined,
+  flags: RemoveFlags,
+): readonly AwaitedObject[] {
   if (member === undefined) return [];
   const { metadata, spec, status } = member;
   const { name } = metadata;
@@ -70,7 +75,7 @@ function listAwaited(now: CloudObjects, member: Member | undefined): readonly Aw
   const isCurrent = observedGeneration === metadata.generation && metadata.deletionTimestamp === undefined;
   if (isCurrent && reason.startsWith('Has'))
     throw new UsageError(
-      `${name} stays: ${message}. The removal continues once that is fixed; "muster cluster restore ${name}" cancels it`,
+      `${name} stays: ${message}. The removal continues once that is fixed; "${suggestCommand(flags, `muster cluster restore ${name}${flags.yes ? ' --yes' : ''}`)}" cancels it`,
     );
   const moving = status?.evacuation?.instances?.map((one) => `${one.name}: ${one.message ?? 'starting'}`);
   return [

@@ -6,6 +6,7 @@ import { withCluster } from '../shared/cluster-connection.ts';
 import { getMember } from './shared/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { suggestCommand } from '../shared/suggest-command.ts';
 
 /** Records the user's assertion that a host is powered off. It names the current outage, so it does not apply to the next. */
 export async function declareFenced(
@@ -18,11 +19,13 @@ export async function declareFenced(
   const outage = findOutageStartTime(member);
   if (outage === undefined) {
     throw new UsageError(
-      `member "${name}" is online; to move its instances away, use "muster cluster evacuate ${name}"`,
+      `member "${name}" is online; to move its instances away, use "${suggestCommand(flags, `muster cluster evacuate ${name}${flags.yes === true ? ' --yes' : ''}`)}"`,
     );
   }
   if (member.status?.healing === undefined) {
-    throw new UsageError('healing is off; turn it on with "muster cluster set cluster.healing_threshold=60"');
+    throw new UsageError(
+      `healing is off; turn it on with "${suggestCommand(flags, 'muster cluster set cluster.healing_threshold=60')}"`,
+    );
   }
   const question = `If ${name} is still running, its instances may run twice. Have you verified that its host is off?`;
   if (flags.yes !== true && !(await confirm(question, '--yes'))) throw new UsageError('nothing was changed');
@@ -31,6 +34,6 @@ export async function declareFenced(
     clusterApi.mergePatch(members, { name }, patch, {}, signal),
   );
   console.log(
-    `Member ${name} is marked as fenced. "muster cluster show ${name}" shows the progress of healing.`,
+    `Member ${name} is marked as fenced. "${suggestCommand(flags, `muster cluster show ${name}`)}" shows the progress of healing.`,
   );
 }

@@ -15,6 +15,7 @@ import { getMember } from './shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { suggestCommand } from '../shared/suggest-command.ts';
 
 interface MaintenanceFlags<Action> extends WaitFlags {
   readonly action?: Action;
@@ -39,7 +40,7 @@ export async function evacuateMember(
   const spec = { evacuated: true, evacuation: { mode, ignoreQuorum, ignoreBudgets, skipReturn: null } };
   const changed = await clusterApi.mergePatch(members, { name }, { spec }, {}, signal);
   if (flags.wait === false) return;
-  await follow(connection, changed);
+  await follow(connection, changed, flags);
   const { items } = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   for (const left of items)
     console.error(
@@ -50,11 +51,12 @@ export async function evacuateMember(
     member: name,
     mode: flags.action,
   });
+  const restore = suggestRestore(connection, name, flags);
   if (obstacles.length > 0) {
-    const head = `${name} is evacuated, but some instances are down or left behind until "muster cluster restore ${name}":`;
+    const head = `${name} is evacuated, but some instances are down or left behind until "${restore}":`;
     throw new Error([head, ...obstacles].join('\n  '));
   }
-  console.error(`${name} is evacuated; "muster cluster restore ${name}" puts it back into service`);
+  console.error(`${name} is evacuated; "${restore}" puts it back into service`);
 }
 
 export async function restoreMember(
@@ -83,12 +85,12 @@ export async function restoreMember(
     signal,
   );
   if (flags.wait === false) return;
-  await follow(connection, changed);
+  await follow(connection, changed, flags);
   for (const away of (await ask()).instances ?? [])
     console.error(`${away.name} has not returned: ${away.message ?? 'it is still moving'}`);
   console.error(
     isCordoned(changed)
-      ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" uncordons it and undoes a drain`
+      ? `${name} is not evacuated, but still cordoned; "${suggestCommand(connection, `kubectl uncordon ${name}`)}" in its cluster uncordons it and undoes a drain`
       : `${name} is in service`,
   );
 }
@@ -97,6 +99,16 @@ export function printPlan({ instances: entries = [] }: MaintenanceReviewStatus):
   const rows = entries.map(({ name, action, to = '', message = '' }) => [name, action, to, message]);
   if (rows.length === 0) console.error('No instance needs to move.');
   else console.log(formatTable(['INSTANCE', 'ACTION', 'TO', 'NOTE'], rows));
+}
+
+/** Without the user's flags, the restore would wait for a budget that the evacuation ignored, or fail without a terminal. */
+function suggestRestore(
+  connection: ClusterConnection,
+  name: string,
+  { ignoreBudgets, yes }: MaintenanceFlags<unknown>,
+): string {
+  const flags = `${ignoreBudgets === true ? ' --ignore-budgets' : ''}${yes === true ? ' --yes' : ''}`;
+  return suggestCommand(connection, `muster cluster restore ${name}${flags}`);
 }
 
 async function approve(
@@ -112,11 +124,16 @@ async function approve(
 }
 
 /** Follows the progress. The cluster does the work, and continues if this program exits. */
-async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
+async function follow(
+  connection: ClusterConnection,
+  { metadata: { name }, spec }: Member,
+  flags: MaintenanceFlags<unknown>,
+): Promise<void> {
+  const restore = suggestRestore(connection, name, flags);
   using _ =
     spec.evacuated === true
-      ? noteWorkContinuesOnInterrupt('the evacuation', `muster cluster restore ${name}`)
-      : noteWorkContinuesOnInterrupt('the return', `muster cluster restore ${name} --action skip`);
+      ? noteWorkContinuesOnInterrupt('the evacuation', restore)
+      : noteWorkContinuesOnInterrupt('the return', `${restore} --action skip`);
   using line = openProgressLine();
   let total = 1;
   await watchUntil(connection, members, { name }, async (seen) => {

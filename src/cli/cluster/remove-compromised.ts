@@ -12,6 +12,7 @@ import {
   isUntrustedCertificateError,
   waitUntilSettled,
 } from './rotate-authority.ts';
+import { suggestCommand } from '../shared/suggest-command.ts';
 
 const timeoutMs = 60_000;
 // A member renews the kubeconfig on its own host, and may lag briefly behind the contacted member.
@@ -87,7 +88,7 @@ function waitForRotation(
     }
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} was not removed after ${timeoutMs / 1_000} s; "kubectl describe member ${name}" shows why`,
+        `member ${name} was not removed after ${timeoutMs / 1_000} s; "${suggestCommand(flags, `kubectl describe member ${name}`)}" shows why`,
       );
     }
     return undefined;

@@ -19,6 +19,7 @@ import { getMember } from './shared/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { compromisedConsequence, removeCompromised } from './remove-compromised.ts';
+import { suggestCommand } from '../shared/suggest-command.ts';
 
 interface RemoveFlags extends GlobalFlags {
   readonly force?: boolean;
@@ -52,7 +53,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
     }
     await clusterApi.delete(members, { name }, {}, signal);
     await waitUntilGone(flags, name);
-    reportRemoved(name, force);
+    reportRemoved(name, force, flags);
   });
 }
 
@@ -63,19 +64,21 @@ export async function confirmForcedRemoval(
 ): Promise<void> {
   const lost = (await findAllLosses(connection, name)).join('; ') || 'no data';
   console.error(
-    `Forced removal of ${name}: this loses ${lost}. The host keeps its files until you run "musterd reset --yes" there.`,
+    `Forced removal of ${name}: this loses ${lost}. The host keeps its files until you run "musterd reset --yes" there, with its --data-dir if it has one.`,
   );
   if (flags.compromised === true) console.error(compromisedConsequence);
   if (flags.yes !== true && !(await confirm(`Remove ${name} by force?`, '--yes')))
     throw new UsageError('nothing was removed');
 }
 
-export function reportRemoved(name: string, isForced: boolean): void {
+export function reportRemoved(name: string, isForced: boolean, flags: RemoveFlags): void {
+  // An earlier rotation of the same day has not replaced the key that this member had last.
+  const rotate = `muster cluster rotate-authority --now --again${flags.yes === true ? ' --yes' : ''}`;
   console.error(`Member ${name} removed`);
   if (!isForced) console.error('Its host cleans up automatically, and can join again with a new token.');
   console.error(
     "Like every member, it had the cluster's CA key. If its disk or a copy may be in other hands, " +
-      'rotate the key: "muster cluster rotate-authority --now"',
+      `rotate the key: "${suggestCommand(flags, rotate)}"`,
   );
 }
 
@@ -83,16 +86,14 @@ async function findAllLosses(connection: ClusterConnection, name: string): Promi
   return [...(await findDataLostByRemoval(connection, name)), ...(await findCephDisks(connection, name))];
 }
 
-export async function findDataLostByRemoval(
-  { clusterApi, signal }: ClusterConnection,
-  name: string,
-): Promise<string[]> {
+export async function findDataLostByRemoval(connection: ClusterConnection, name: string): Promise<string[]> {
+  const { clusterApi, signal } = connection;
   const placed = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
   const stored = await clusterApi.list(images, {}, signal);
   const volumes = await clusterApi.list(storageVolumes, {}, signal);
   const pools = await clusterApi.list(storagePools, {}, signal);
   const healable = placed.items.filter(({ status }) => isTrue(status, healableCondition)).map(keyOf);
-  const advice = ` (if its host is off, "muster cluster fenced ${name}" saves ${healable.join(', ')})`;
+  const advice = ` (if its host is off, "${suggestCommand(connection, `muster cluster fenced ${name}`)}" saves ${healable.join(', ')})`;
   return [
     ...describe('the instances', placed.items.map(keyOf), healable.length > 0 ? advice : ''),
     ...describe('the volumes', listVolumesOnlyOn(name, volumes.items, pools.items)),
@@ -100,7 +101,8 @@ export async function findDataLostByRemoval(
   ];
 }
 
-async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
+async function findCephDisks(connection: ClusterConnection, name: string): Promise<string[]> {
+  const { clusterApi, signal } = connection;
   const { items } = await clusterApi.list(cephDisks, {}, signal).catch((error: unknown) => {
     // A cluster of an earlier release does not serve this kind.
     if (isApiError(error, 'NotFound')) return { items: [] };
@@ -112,7 +114,7 @@ async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: st
   return describe(
     "its copies of Ceph's data on",
     own.map(keyOf),
-    ` ("muster cloud remove ${name}" migrates them)`,
+    ` ("${suggestCommand(connection, `muster cloud remove ${name}`)}" migrates them)`,
   );
 }
 
@@ -138,7 +140,7 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
     if (message !== undefined) told.add(message);
     if (performance.now() > endMs) {
       throw new Error(
-        `member ${name} was not removed after ${timeoutMs / 1_000} s; "kubectl describe member ${name}" shows why`,
+        `member ${name} was not removed after ${timeoutMs / 1_000} s; "${suggestCommand({ kubeconfig }, `kubectl describe member ${name}`)}" shows why`,
       );
     }
     return undefined;

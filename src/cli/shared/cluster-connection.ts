@@ -17,6 +17,8 @@ export interface ClusterConnection {
   /** The default namespace, from the kubeconfig's current context. */
   readonly namespace: string;
   readonly signal: AbortSignal;
+  /** The file that the user has named with `--kubeconfig`. */
+  readonly kubeconfig?: string | undefined;
 }
 
 /** Selects a context other than the current one. */
@@ -48,7 +50,7 @@ export async function withCluster<T>(
     onWarning: warningPrinter.print,
   });
   try {
-    return await run({ clusterApi, endpoint, namespace, signal });
+    return await run({ clusterApi, endpoint, namespace, signal, kubeconfig: file });
   } finally {
     await clusterApi.close();
   }

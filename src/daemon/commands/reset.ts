@@ -9,7 +9,7 @@ import { clearDataDir } from '../data-dir-entries.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 import { queryMembership } from '../../membership/validity/query-membership.ts';
-import { MemberRemovedError } from '../../membership/validity/member-removed-error.ts';
+import { adviseJoin, MemberRemovedError } from '../../membership/validity/member-removed-error.ts';
 import { decideStart } from '../../membership/validity/evaluate-membership.ts';
 import { openHost } from '../open-host.ts';
 import { printProgress } from '../print-progress.ts';
@@ -34,8 +34,7 @@ export async function resetHostAfterRemoval(flags: ResetFlags, expelled: MemberR
     logger.error({ reason: describeError(error) }, 'cannot clean this host');
     return expelled;
   }
-  const advice =
-    'This host is clean, and can join again with a new token ("muster cluster add NAME" on a member, "musterd join" here)';
+  const advice = `This host is clean, and can join again with a new token (${adviseJoin(dataDir.root)})`;
   return new MemberRemovedError(expelled.because, advice);
 }
 

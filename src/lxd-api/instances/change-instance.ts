@@ -45,7 +45,8 @@ import {
 } from './write-config-and-devices.ts';
 import { formatSettings, withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import { removeAndWait } from '../resources/writes.ts';
+import { removeAndWait, requireGone } from '../resources/writes.ts';
+import { listForeignFinalizers } from '../../api/pending-deletion.ts';
 
 /** The reasons of `Ready` for a device that no retry can attach. */
 const deviceFaults = ['AddressTaken', 'DeviceNotHere', 'InvalidProxy', 'NotServed', 'WrongContentType'];
@@ -219,7 +220,9 @@ export async function deleteInstance(call: Call): Promise<Reply> {
   const evaluate = (current: Instance) =>
     classifyProgress({ ...current, metadata: { deletionTimestamp: '', ...current.metadata } });
   return startInstanceOperation(call, instance, 'Deleting instance', async (lasting) => {
-    await followInstance(lasting, instance, evaluate);
+    await (listForeignFinalizers(instance).length > 0
+      ? requireGone(lasting, instances, instance)
+      : followInstance(lasting, instance, evaluate));
     await revokeAutomaticGrant(lasting, instance);
   });
 }

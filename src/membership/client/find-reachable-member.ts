@@ -1,5 +1,5 @@
 import { ownFeatureLevels, type FeatureLevels } from '../../api/cluster/feature-level.ts';
-import type { JoinToken } from '../../api/formats/join-token.ts';
+import { suggestNewToken, type JoinToken } from '../../api/formats/join-token.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline, DeadlineError } from '../../base/deadline.ts';
@@ -85,17 +85,15 @@ export function explainRefusal(
   const { serverName, expiresAt } = token;
   const isAboutToken = message.startsWith(`the join token for ${serverName} `);
   if (!isAboutToken || !(Date.parse(expiresAt) <= clock.now())) {
-    return new OperatorError(`the cluster refused: ${message}`);
+    // The cluster does not know the role of a token that it no longer has.
+    const advised = message.replace(`"${suggestNewToken({ serverName })}"`, `"${suggestNewToken(token)}"`);
+    return new OperatorError(`the cluster refused: ${advised}`);
   }
   return new OperatorError(
     `the join token for ${serverName} is not valid: it expired at ${expiresAt}, and this host's time ` +
-      `is ${formatTimestamp(clock.now())}; create a new one with "muster cluster add ${serverName}"`,
+      `is ${formatTimestamp(clock.now())}; create a new one with "${suggestNewToken(token)}"`,
   );
 }
-
-const exchangedAdvice =
-  ': if that is the right cluster, its CA was rotated after the token was created, and you need a ' +
-  'new token ("muster cluster add")';
 
 // The retry has a longer timeout, because many hosts that join at once can keep a member busy for longer than the first
 // attempt waits.
@@ -115,7 +113,7 @@ async function findMember({ token, clock, report }: JoiningHost, signal: AbortSi
       if (caPem !== undefined) return { caPem, memberAddress };
       problems.set(
         memberAddress,
-        `${memberAddress} presents a certificate that does not match the token${exchangedAdvice}`,
+        `${memberAddress} presents a certificate that does not match the token: if that is the right cluster, its CA was rotated after the token was created, and you need a new token ("${suggestNewToken(token)}")`,
       );
     } catch (error) {
       signal.throwIfAborted();

@@ -7,7 +7,12 @@ import { describeMissingFeature, lacksFeature } from '../../api/cluster/features
 import { clusterSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusters, members } from '../../api/generated/resources.ts';
-import { encodeJoinToken, JoinTokenError, type JoinToken } from '../../api/formats/join-token.ts';
+import {
+  encodeJoinToken,
+  suggestJoinWithKey,
+  JoinTokenError,
+  type JoinToken,
+} from '../../api/formats/join-token.ts';
 import { addDuration } from '../../api/formats/duration.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { clusterName } from '../../api/names.ts';
@@ -58,7 +63,7 @@ export async function issueJoinToken(
     items.some(({ metadata, spec }) => metadata.name === memberName && spec.preSharedKeySecret !== undefined)
   ) {
     throw new JoinTokenError(
-      `Member ${memberName} has a pre-shared key; join with "muster join --key-file", or remove its spec.preSharedKeySecret`,
+      `Member ${memberName} has a pre-shared key; join with "${suggestJoinWithKey(memberName)}", or remove its spec.preSharedKeySecret`,
     );
   }
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
@@ -69,7 +74,14 @@ export async function issueJoinToken(
   const secret = randomBytes(32).toString('hex');
 
   const fingerprint = fingerprintOf(caPem);
-  const token = { serverName: memberName, fingerprint, addresses: chooseAddresses(items), secret, expiresAt };
+  const token = {
+    serverName: memberName,
+    fingerprint,
+    addresses: chooseAddresses(items),
+    secret,
+    expiresAt,
+    ...(isWitness && { isWitness }),
+  };
   const stored = buildJoinTokenSecret({
     memberName,
     secretSha256: hashJoinSecret(secret),

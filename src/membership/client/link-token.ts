@@ -32,13 +32,15 @@ export function encodeLinkToken({
 }
 
 /** Returns the token, or a problem that never quotes it. */
-export function decodeLinkToken(text: string): LinkToken | { readonly problem: string } {
+export function decodeLinkToken(
+  text: string,
+  isUnidirectional = false,
+): LinkToken | { readonly problem: string } {
   const fields = asObject(parseJson(Buffer.from(text.trim(), 'base64').toString()));
   const { server_name: serverName, fingerprint, addresses, secret, expires_at: expiresAt, type } = fields;
   if (type !== tokenType) {
     return {
-      problem:
-        'this is not a link token; copy the whole line that "muster cluster link create NAME" prints in the other cluster',
+      problem: `this is not a link token; copy the whole line that "muster cluster link create NAME${isUnidirectional ? ' --inbound' : ''}" prints in the other cluster`,
     };
   }
   const isWhole =

@@ -169,7 +169,7 @@ function checkRequest(
   const parsed = parseAddress(address);
   if (parsed.problem !== undefined) throw apiError('BadRequest', `address: ${parsed.problem}`);
   if (membership.wasRemoved(publicKeySha256)) {
-    const advice = 'clean it with "musterd reset --yes", and join again';
+    const advice = 'empty its data directory, and join again with a new token';
     throw apiError('Forbidden', `this host has the key of a member that was removed: ${advice}`);
   }
   const namesake = membership.peers.findByName(name);

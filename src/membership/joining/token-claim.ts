@@ -11,6 +11,7 @@ import {
   parseJoinTokenSecret,
   type StoredJoinToken,
 } from '../client/join-token-secret.ts';
+import { suggestNewToken } from '../../api/formats/join-token.ts';
 
 export interface TokenClaimDeps {
   readonly authority: { readonly certPem: string };
@@ -92,8 +93,8 @@ export function refuseUnknownToken(memberName: string): Error {
 }
 
 function refuse(memberName: string, why: string): Error {
-  const message =
-    `the join token for ${memberName} is not valid: ${why}; create a new one with "muster cluster ` +
-    `add ${memberName}"`;
+  // The same for every name, so that an unauthenticated client does not learn which members exist.
+  const advice = `create a new one with "${suggestNewToken({ serverName: memberName })}", or for another name if ${memberName} has already joined`;
+  const message = `the join token for ${memberName} is not valid: ${why}; ${advice}`;
   return apiError('Forbidden', message);
 }

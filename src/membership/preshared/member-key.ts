@@ -27,6 +27,7 @@ import {
   type UsedKeys,
   type UsedKeysApi,
 } from './used-keys.ts';
+import { suggestJoinWithKey } from '../../api/formats/join-token.ts';
 
 export interface MemberKeyDeps {
   readonly store: StoreReader;
@@ -61,7 +62,7 @@ function describeKeyWait(
   if (problem !== undefined) return problem;
   const message =
     readKeyUse(view, found.id)?.peer === undefined
-      ? `waiting for its host to run "muster join --key-file" with ${describeKey(member)}`
+      ? `waiting for its host to run "${suggestJoinWithKey(member.metadata.name)}" with ${describeKey(member)}`
       : `a host has used ${describeKey(member)}, but is not a member; repeat its join, or commit a new key`;
   return { reason: 'WaitingForJoin', message };
 }

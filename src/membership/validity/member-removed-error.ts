@@ -18,7 +18,10 @@ export class MemberRemovedError extends OperatorError {
 export function adviseReset(dataDir: string): string {
   return (
     `To bring this host back, clean it with "musterd reset --yes --data-dir ${dataDir}" (or move ` +
-    `${dataDir} away to keep its data), and join with a new token ("muster cluster add NAME" on a ` +
-    'member, "musterd join" here)'
+    `${dataDir} away to keep its data), and join with a new token (${adviseJoin(dataDir)})`
   );
+}
+
+export function adviseJoin(dataDir: string): string {
+  return `"muster cluster add NAME" on a member, "musterd join --data-dir ${dataDir} --address HOST:PORT --token TOKEN" here`;
 }

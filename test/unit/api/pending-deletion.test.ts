@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Condition, ObjectMeta } from '../../../src/api/meta.ts';
-import { isUseBlockedByDeletion, mayTearDown } from '../../../src/api/pending-deletion.ts';
+import {
+  describeDeletionWait,
+  isUseBlockedByDeletion,
+  mayTearDown,
+} from '../../../src/api/pending-deletion.ts';
 import { buildCondition, buildInstance, buildPool } from '../../support/build-objects.ts';
 
 const deletionTimestamp = '2026-01-01T00:00:00Z';
@@ -55,4 +59,26 @@ describe('api/pending-deletion: whether a host may remove its local resources of
       assert.equal(mayTearDown({ ...buildPool('local', { generation: 2, ...metadata }), status }), want);
     });
   }
+});
+
+describe('api/pending-deletion: what a deletion waits for', () => {
+  const inUse = (reason: string, message: string) => [{ type: 'InUse', status: 'True', reason, message }];
+  const cleaning = inUse('CleaningUp', 'Deleting: being removed from member n2');
+  const failed = [{ name: 'n2', state: 'Deleting', message: 'it contains x' }];
+  const cases = [
+    {
+      status: { conditions: inUse('DeletionBlocked', 'Deleting: used by a') },
+      want: ['it is used by a', true],
+    },
+    { status: { conditions: cleaning }, want: ['it is being removed from member n2', false] },
+    { status: { conditions: cleaning, members: failed }, want: ['member n2 reports: it contains x', true] },
+    { finalizers: ['muster.dev/volume', 'a.org/b'], want: ['it waits for the finalizer a.org/b', true] },
+    { status: { member: 'n2' }, want: ['it waits for member n2', false] },
+    { status: { member: 'n2' }, isOffline: true, want: ['it waits for member n2, which is offline', true] },
+  ];
+  for (const { finalizers = ['muster.dev/in-use'], isOffline = false, status, want } of cases)
+    it(`says that ${want[0]}`, () => {
+      const { text, isBlocked } = describeDeletionWait({ metadata: { finalizers }, status }, isOffline);
+      assert.deepEqual([text, isBlocked], want);
+    });
 });

@@ -55,10 +55,10 @@ export async function createLink(
   }
 }
 
-async function readToken({ token: given }: CreateFlags): Promise<string | undefined> {
+async function readToken({ token: given, unidirectional }: CreateFlags): Promise<string | undefined> {
   if (given === undefined) return undefined;
   const token = given === '-' ? await readStandardInput() : given;
-  const decoded = decodeLinkToken(token);
+  const decoded = decodeLinkToken(token, unidirectional);
   if ('problem' in decoded) throw new UsageError(decoded.problem);
   return token;
 }
