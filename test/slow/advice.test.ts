@@ -14,6 +14,10 @@ import { eventually } from '../support/eventually.ts';
 import { SimMembers } from '../support/members/sim-members.ts';
 
 const kubectl = path.join(import.meta.dirname, '../../build/bin/kubectl');
+const programs = new Map([
+  ['muster', musterProgram()],
+  ['musterd', musterdProgram()],
+]);
 
 /** Returns the suggested command that begins with these words. */
 function readAdvice(message: string, start: string): string {
@@ -51,8 +55,8 @@ describe('cluster: the commands that messages suggest', function () {
 
   /** Runs a line without a terminal. `values` fills in the placeholders, and `site` is the default cluster. */
   async function run(line: string, values: Record<string, string> = {}, site = 'n1') {
-    const [word, ...rest] = line.split(' ').map((one) => values[one] ?? one);
-    const [program, ...first] = { muster: musterProgram(), musterd: musterdProgram() }[word] ?? [kubectl];
+    const [word = '', ...rest] = line.split(' ').map((one) => values[one] ?? one);
+    const [program, ...first] = programs.get(word) ?? [kubectl];
     const env = { ...process.env, HOME: sim.daemons.root, KUBECONFIG: kubeconfigOf(site) };
     const { code, stdout, stderr } = await tryCommand(program, [...first, ...rest], {
       env,
@@ -187,7 +191,7 @@ describe('cluster: the commands that messages suggest', function () {
     const { status } = await sim.until(
       members,
       'n3',
-      (one) => one.status?.healing?.message?.includes('fenced') === true,
+      (one) => one.status?.healing?.message.includes('fenced') === true,
     );
     const fence = readAdvice(status?.healing?.message ?? '', 'muster cluster fenced');
     assert.equal(readAdvice(await provoke('muster cluster remove n3'), 'muster cluster fenced'), fence);
