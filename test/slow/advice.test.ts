@@ -185,7 +185,9 @@ describe('cluster: the commands that messages suggest', function () {
     await sim.revive('n3');
     await untilVoters();
     await succeed('muster launch busybox safe --target n3');
-    await sim.patch(instances, 'safe', { spec: { placement: null, standby: { member: 'n2' } } });
+    await sim.patch(instances, 'safe', {
+      spec: { placement: null, standby: { member: 'n2', everySeconds: 60 } },
+    });
     await sim.until(instances, 'safe', ({ status }) => isTrue(status, 'Healable'));
     await sim.daemons.leave('n3');
     const { status } = await sim.until(
