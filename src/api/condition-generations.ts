@@ -1,3 +1,4 @@
+import { hostSettingConditions } from './cluster/settings-applied.ts';
 import type { Condition } from './meta.ts';
 
 /**
@@ -19,6 +20,7 @@ const independentTypes: ReadonlySet<string> = new Set([
   'Simulated',
   'Strays',
   'VirtualAddress',
+  ...Object.values(hostSettingConditions),
   // BackupSchedule
   'Restorable',
   // BackupRestore, Operation
