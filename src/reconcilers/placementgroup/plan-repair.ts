@@ -59,7 +59,7 @@ export function planGroupRepair(
   return { violation, obstacle: remaining, ...startOneMove(moves, search, round) };
 }
 
-/** A move, an evacuation or a return changes the picture, and may end the violation. */
+/** A move, an edit, an evacuation or a return changes the picture, and may end the violation. */
 function findEarlierWork(
   instances: readonly Instance[],
   deps: RebalanceDeps,
@@ -68,6 +68,11 @@ function findEarlierWork(
     const { name } = instance.metadata;
     const move = findActiveMove(instance);
     if (move !== undefined) return { state: 'moving', message: `${name} is moving to ${move.to}` };
+    if (
+      instance.status?.member !== undefined &&
+      instance.status.observedGeneration !== instance.metadata.generation
+    )
+      return { state: 'waiting', message: `${name} has a change that its member has not reported on yet` };
     const host = deps.getMember(instance.status?.member ?? '');
     if (host !== undefined && mustAvoidMember(instance, host))
       return { state: 'waiting', message: `${name} is on ${host.metadata.name}, which is evacuated` };

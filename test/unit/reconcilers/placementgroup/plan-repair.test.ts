@@ -66,6 +66,7 @@ describe('reconcilers/placementgroup: the repair of a group', () => {
       build('abb', { 0: { conditions: [] } }),
       /^impossible.*Ready/,
     ],
+    ['after an edit', spread, build('aa', { 0: { observedGeneration: 0 } }), /^waiting; db-0 has a change/],
     ['after a move', spread, build('aaa', { 0: { move: { to: 'c' } } }), /^moving; db-0 is moving to c$/],
     [
       'after a return',
