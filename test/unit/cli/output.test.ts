@@ -13,7 +13,7 @@ describe('cli/shared/output', () => {
       spec: { address: '192.0.2.1:8443' },
     };
     const text = formatObjects([member], memberColumns, 'table');
-    assert.match(text, /n1 +https:\/\/192\.0\.2\.1:8443 +default +Unknown\n$/);
+    assert.match(text, /n1 +https:\/\/192\.0\.2\.1:8443 +default +Pending\n$/);
   });
 
   const instance: Instance = {
