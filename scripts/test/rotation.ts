@@ -34,6 +34,7 @@ export const notInCi: Readonly<Record<string, string>> = {
   'long/instances/cloud-init.test.ts': needsDownload,
   'long/instances/docker.test.ts': needsDownload,
   'long/hosts/encrypted-host.test.ts': needsDownload,
+  'long/hosts/ordinary-day.test.ts': needsDownload,
   'long/hosts/host-shutdown.test.ts': needsDownload,
   'long/vms/kvm-host.test.ts': needsDownload,
   'long/vms/kvm-moves.test.ts': needsDownload,

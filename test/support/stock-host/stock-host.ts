@@ -128,8 +128,8 @@ export class StockHost {
     return this.#runClient([...musterProgram(), ...words], input);
   }
 
-  kubectl(words: readonly string[]): Promise<string> {
-    return this.#runClient([kubectlPath, `--cache-dir=${this.directory}/cache`, ...words], '');
+  kubectl(words: readonly string[], input = ''): Promise<string> {
+    return this.#runClient([kubectlPath, `--cache-dir=${this.directory}/cache`, ...words], input);
   }
 
   /** Returns once sshd answers again, which is before the instances have started. */
