@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../src/api/api-error.ts';
+import { isIndependentOfSpec } from '../../../src/api/condition-generations.ts';
 import type { ObjectWithConditions } from '../../../src/api/conditions.ts';
 import { clusterLinks, clusters, members, placementGroups } from '../../../src/api/generated/resources.ts';
 import { judgeHealth } from '../../../src/api/judge-health.ts';
@@ -131,8 +132,12 @@ class CaseRun<Context extends World> {
       assert(object !== undefined);
       if (isHealthy) assert.equal(judgeHealth(object, Date.now()), undefined);
       const { generation } = object.metadata;
-      const behind = (object.status?.conditions ?? []).filter((one) => one.observedGeneration !== generation);
-      if (process.env['GEN'] === undefined) return;
+      // Clients take a condition without a generation as current, which is right only if no spec can change it.
+      const behind = (object.status?.conditions ?? []).filter((one) =>
+        one.observedGeneration === undefined
+          ? !isIndependentOfSpec(one)
+          : one.observedGeneration !== generation,
+      );
       assert.deepEqual([valueAt(object, ['status', 'observedGeneration']), behind], [generation, []]);
     });
   }

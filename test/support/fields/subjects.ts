@@ -37,6 +37,9 @@ export const onThreeMembers = [
   enlist(portFields),
   enlist(virtualAddressFields),
   enlist(acmeFields),
+];
+
+export const withInstances = [
   enlist(cpuFields),
   enlist(rebalancingFields),
   enlist(placementGroupFields),

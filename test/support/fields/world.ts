@@ -138,11 +138,6 @@ export async function tryPlacing(world: World, spec: InstanceSpec = {}): Promise
   });
 }
 
-/** Returns `accepted`, or the error's message. */
-export function describeAnswer(attempt: Promise<unknown>): Promise<string> {
-  return attempt.then(() => 'accepted', String);
-}
-
 export async function runOn({ cluster }: World, member: number, line: string): Promise<string> {
   const { code, stdout, stderr } = await cluster.onHost(cluster.lab.member(member), line.split(' '));
   assert.equal(code, 0, `${line}: ${stderr}`);

@@ -4,7 +4,12 @@ import path from 'node:path';
 import { root } from '../../../scripts/root.ts';
 import { asObject, isJsonObject, valueAt } from '../../../src/base/json-object.ts';
 import { fieldKinds } from '../../support/fields/field-case.ts';
-import { onFiveMembers, onLinkedClusters, onThreeMembers } from '../../support/fields/subjects.ts';
+import {
+  onFiveMembers,
+  onLinkedClusters,
+  onThreeMembers,
+  withInstances,
+} from '../../support/fields/subjects.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 
 /** A list of plain values is one leaf. */
@@ -17,7 +22,9 @@ function listLeaves(schema: unknown, at: string): string[] {
 }
 
 describe('crds: the cases that change each field on a running cluster', () => {
-  const cases = [...onThreeMembers, ...onFiveMembers, ...onLinkedClusters].flatMap((one) => one.cases);
+  const cases = [...onThreeMembers, ...withInstances, ...onFiveMembers, ...onLinkedClusters].flatMap(
+    (one) => one.cases,
+  );
   const listFields = (): string[] =>
     readDefinitions()
       .filter(({ kind }) => fieldKinds.some((one) => one === kind.kind))
