@@ -65,7 +65,7 @@ describe('cli/git-export', () => {
     const dropped = marks.filter(([key, { setBy }]) => setBy === 'user' && !exportedMarks.has(key));
     // Each is a request, or names a UID or a run of this cluster.
     const expected = `assume-no-strays compromised discard-strays fenced force-removal force-stop ignore-autostart
-      ignore-exit inherit-backups rename-to restore retry-rollout sync-request unset`;
+      ignore-exit inherit-backups rename-to repair-request restore retry-rollout sync-request unset`;
     assert.deepEqual(
       dropped.map(([key]) => key.replace('muster.dev/', '')).toSorted(),
       expected.split(/\s+/),
