@@ -9,7 +9,7 @@ import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { describePendingDeletion } from './describe-pending-deletion.ts';
 import { findDrift, type Drift } from './git/find-drift.ts';
-import { sourceOf } from './prune-objects.ts';
+import { sourceOf } from './source-of.ts';
 
 export const manifestFieldManager = directoryManager;
 

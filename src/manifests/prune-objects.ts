@@ -1,5 +1,4 @@
 import type { KubernetesObject } from '../api/meta.ts';
-import { manifestAnnotation } from '../api/names.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Diagnostic } from '../documents/document-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
@@ -66,11 +65,6 @@ export function hasRemovedObjects({ before, after }: Pick<PruneRequest, 'after' 
 /** Whether an object only waits for another's deletion, so that the next pass should follow soon. */
 export function isWaiting({ remaining }: PruneResult): boolean {
   return remaining.some(({ retention }) => retention.reason === 'Waiting');
-}
-
-/** Returns the source that manages the object, from its annotation. */
-export function sourceOf(object: KubernetesObject | undefined): string | undefined {
-  return object?.metadata.annotations?.[manifestAnnotation]?.split('/', 1)[0];
 }
 
 function findWait(judge: PruneJudge, live: KubernetesObject): Retention | undefined {

@@ -10,7 +10,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { ClusterReader } from '../../runtime/cluster-api.ts';
 import { removedObjectsPseudoFile } from '../inventory.ts';
 import { formatRef, refOf } from '../object-ref.ts';
-import { sourceOf } from '../prune-objects.ts';
+import { sourceOf } from '../source-of.ts';
 
 /** Returns a display name of the other source that manages the object, or undefined if it may be taken over. */
 export type FindOtherManagingSource = (

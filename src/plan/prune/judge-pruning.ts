@@ -9,7 +9,7 @@ import type { StoreReader } from '../../consensus/store/store.ts';
 import { formatRef, keyOfObject, refOf, type ObjectRef } from '../../manifests/object-ref.ts';
 import { listRemovedObjects } from '../../manifests/plan-directory.ts';
 import type { PruneJudge, PruneRequest, Retention } from '../../manifests/prune-judge.ts';
-import { sourceOf } from '../../manifests/prune-objects.ts';
+import { sourceOf } from '../../manifests/source-of.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { Dependents } from './dependents.ts';
 import { describeDependentLoss, describeLoss } from './describe-loss.ts';
