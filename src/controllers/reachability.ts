@@ -1,8 +1,9 @@
 import { memberAddressOf } from '../api/cluster/client-address.ts';
 import { reachableCondition } from '../api/cluster/member-state.ts';
-import { isTrue, type ConditionText } from '../api/conditions.ts';
+import { findCondition, isTrue, type ConditionText } from '../api/conditions.ts';
 import type { Member } from '../api/generated/member.ts';
 import {
+  isUnproven,
   judgeProbes,
   reachable,
   type ProbeResult,
@@ -34,6 +35,8 @@ interface ProbeRecord {
   dueMs: number;
   failures: number;
   verdict?: ConditionText;
+  /** The address that the verdict names. */
+  address?: string;
   running?: Promise<void> | undefined;
 }
 
@@ -105,12 +108,22 @@ export class ReachabilityMonitor implements ReachableDeps {
       ? await this.#askOthers(name, signal)
       : { results: [], isCutOff: false };
     signal.throwIfAborted();
-    const verdict = judgeProbes(memberAddressOf(member), [...own, ...results], isCutOff);
+    const earlier = record.verdict ?? findCondition(member.status, reachableCondition);
+    const isSuspect = earlier?.reason === 'Unreachable';
+    if (isSuspect && own.length + results.length === 0) {
+      // Nobody has tried, so there is no sign that it has recovered.
+      record.dueMs = this.#tools.clock.monotonicMs() + 2 * retryMs;
+      return;
+    }
+    // Two hosts with the same closed port must not excuse each other, so only a member that was reached can be in doubt.
+    const isInDoubt = isCutOff && !isSuspect && !isUnproven(member);
+    const verdict = judgeProbes(memberAddressOf(member), [...own, ...results], isInDoubt);
     const hasFailed = verdict !== reachable;
     record.failures = hasFailed && this.#isHeard(name) ? record.failures + 1 : 0;
     // The text of an error may vary, and each change of the message is a write.
-    if (!hasFailed || (record.failures >= failuresForVerdict && verdict.reason !== record.verdict?.reason))
-      record.verdict = verdict;
+    const isNews = verdict.reason !== record.verdict?.reason || record.address !== memberAddressOf(member);
+    if (!hasFailed || (record.failures >= failuresForVerdict && isNews))
+      Object.assign(record, { verdict, address: memberAddressOf(member) });
     const waitMs = record.failures < failuresForVerdict ? retryMs : 2 * retryMs;
     record.dueMs = this.#tools.clock.monotonicMs() + (hasFailed ? waitMs : this.#intervalMs(name));
   }

@@ -25,6 +25,9 @@ const localRanges = { loopback: 'a loopback address', linkLocal: 'a link-local a
 /** Returns why the other members cannot use this `host:port` to connect to a member. A firewall shows only later, in `Reachable`. */
 export function findMemberAddressProblem(address: string, facts: AddressFacts): string | undefined {
   const { others, resolved, virtualAddress } = facts;
+  const { host, port } = split(address);
+  if (port < 1 || port > 65_535) return `the port of ${address} must be between 1 and 65535`;
+  if (/^[\d.]+$/.test(host) && !ipaddr.IPv4.isValid(host)) return `${host} is not an IPv4 address`;
   const ips = listIps(address, resolved);
   const owner = others.find((other) => isSameEndpoint(address, other.address, resolved));
   if (owner !== undefined) return `${address} is the address of member ${owner.name}`;

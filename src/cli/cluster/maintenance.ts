@@ -1,3 +1,4 @@
+import { isMemberIn } from '../../api/cluster/member-state.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { isCordoned, readEvacuationRecord, type EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
@@ -146,6 +147,8 @@ async function follow(
       throw new Error(`spec.evacuated of ${name} was changed by another client`);
     if (status.observedGeneration !== metadata.generation) return undefined;
     if (isTrue(status, readyCondition)) return true;
+    if (isMemberIn({ status }, 'Pending'))
+      throw new Error(`member ${name} has not joined yet; the change applies when it does`);
     if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
       throw new Error(`member ${name} is offline or blocked; the operation continues when it is back`);
     total = Math.max(total, status.evacuation?.remaining ?? 0);

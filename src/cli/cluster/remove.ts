@@ -1,4 +1,5 @@
 import { isApiError } from '../../api/api-error.ts';
+import { isWaitingForHost } from '../../api/cluster/member-state.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import {
@@ -35,7 +36,7 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
   const force = flags.compromised === true || flags.force === true;
   await withCluster(flags.kubeconfig, async (connection) => {
     const { clusterApi, signal } = connection;
-    await getMember(clusterApi, name, signal);
+    const member = await getMember(clusterApi, name, signal);
     if (force) await confirmForcedRemoval(connection, name, flags);
     const losses = force ? [] : await findAllLosses(connection, name);
     if (losses.length > 0) {
@@ -53,7 +54,10 @@ export async function removeMember(name: string, flags: RemoveFlags): Promise<vo
     }
     await clusterApi.delete(members, { name }, {}, signal);
     await waitUntilGone(flags, name);
-    reportRemoved(name, force, flags);
+    // A member that was only declared has no host to clean up, and has never had the CA's key.
+    if (isWaitingForHost(member) && member.status?.version === undefined)
+      console.error(`Member ${name} removed`);
+    else reportRemoved(name, force, flags);
   });
 }
 

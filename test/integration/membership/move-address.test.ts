@@ -179,7 +179,7 @@ describe('daemon: moving a member to another address', function () {
     assert.equal(joined.code, 0, joined.stderr);
     await cluster.start('n3');
     const status = await waitForState('n3', 'Unreachable');
-    assert.match(status.message ?? '', /^n1, n2 cannot connect to it at 127\.0\.0\.15:/);
+    assert.match(status.message ?? '', /^n1(, n2)? cannot connect to it at 127\.0\.0\.15:/);
     assert.deepEqual([status.databaseRole, isTrue(status, 'Online')], ['spare', true]);
     const forwarder = createServer((socket) =>
       pipeline(socket, connect(port, '127.0.0.1'), socket, () => undefined),

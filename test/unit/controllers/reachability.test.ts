@@ -12,12 +12,23 @@ interface Network {
   readonly isSilent?: (name: string, atMs: number) => boolean;
   readonly names?: string;
   readonly areHelpersOld?: boolean;
+  /** These members are joining. */
+  readonly newNames?: string;
 }
 
 /** Runs two minutes. Returns each member's successive verdicts, and the number of connections. */
-async function observe({ drops, isSilent = () => false, names = 'abc', areHelpersOld = false }: Network) {
+async function observe({
+  drops,
+  isSilent = () => false,
+  names = 'abc',
+  areHelpersOld = false,
+  newNames = '',
+}: Network) {
   const clock = new FakeClock(0);
-  const members = Array.from(names, (name) => buildMember(name));
+  const members = Array.from(names, (name) => ({
+    ...buildMember(name),
+    ...(newNames.includes(name) && { status: {} }),
+  }));
   let connections = 0;
   const connect = (from: string, to: string): string | undefined => {
     connections += 1;
@@ -72,6 +83,20 @@ describe('controllers/reachability', () => {
       'follows a port that closes and opens',
       { drops: (_from, to, atMs) => to === 'c' && atMs > 10_000 && atMs < 60_000 },
       'Reachable Reachable Reachable>Unreachable>Reachable',
+    ],
+    [
+      'does not let a joining host with a closed port excuse another',
+      {
+        drops: (_from, to) => to !== 'a',
+        isSilent: (name, atMs) => name === 'c' && atMs < 30_000,
+        newNames: 'c',
+      },
+      'Reachable Unreachable Unreachable',
+    ],
+    [
+      'does not clear the leader while no other member answers',
+      { drops: (_from, to, atMs) => to === 'a' || atMs > 30_000, names: 'ab' },
+      'Unreachable Reachable>Unreachable',
     ],
     [
       'blames no member if the leader reaches none',

@@ -1,5 +1,5 @@
 import { ignoreReasons } from '../../../api/api-error.ts';
-import { memberStateOf } from '../../../api/cluster/member-state.ts';
+import { isMemberIn, memberStateOf } from '../../../api/cluster/member-state.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -198,6 +198,8 @@ async function changeState(call: Call): Promise<Reply> {
           throw new LxdError(409, 'Another client has reversed the request');
         if (status.observedGeneration !== metadata.generation) return 'waiting for the cluster';
         if (isTrue(status, 'Ready')) return true;
+        if (isMemberIn({ status }, 'Pending'))
+          throw new LxdError(500, 'The member has not joined yet, and the change applies when it does');
         if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
           throw new LxdError(
             500,
