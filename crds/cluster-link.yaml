@@ -226,15 +226,13 @@ spec:
             status:
               description: What the controllers report.
               type: object
-              default: {}
               properties:
                 observedGeneration:
                   description: >-
-                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    The metadata.generation that this status describes. A lower value
                     than the object's generation means that the status is out of date.
                   type: integer
                   format: int64
-                  default: -1
                 type:
                   description: The effective type, also if the spec sets none.
                   type: string

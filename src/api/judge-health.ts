@@ -58,6 +58,9 @@ function isObserved(object: KubernetesObject): boolean {
   const ready: unknown = (Array.isArray(conditions) ? conditions : []).find(
     (one: unknown) => valueAt(one, ['type']) === 'Ready',
   );
+  // A link has no status until its controller has seen it.
+  if (object.apiVersion === musterApiVersion && object.kind === 'ClusterLink' && ready === undefined)
+    return false;
   const observed =
     valueAt(object, ['status', 'observedGeneration']) ?? valueAt(ready, ['observedGeneration']);
   return typeof observed !== 'number' || observed === (object.metadata.generation ?? observed);

@@ -156,6 +156,16 @@ function endRun(
   return { id, state, startedAt, endedAt: formatTimestamp(nowMs), message };
 }
 
+/** Returns the status with the progress of its run. It also answers an edit, which would otherwise wait for the run's end. */
+export function buildStatusDuringRun(
+  stored: BackupSchedule,
+  running: BackupScheduleStatus['running'],
+  nowMs: number,
+): BackupScheduleStatus {
+  const status = { ...structuredClone(stored.status), running };
+  return status.observedGeneration === stored.metadata.generation ? status : complete(stored, status, nowMs);
+}
+
 /** Adds the fields that derive from the runs: the next run, the overdue time and `Ready`. */
 function complete(
   { metadata, spec }: BackupSchedule,

@@ -23,7 +23,13 @@ import {
   requireVersionedStore,
 } from './lock/lock-backups.ts';
 import { openBackupDestination, type DestinationDeps } from './open-backup-destination.ts';
-import { chooseFormat, planSchedule, buildStatusAfterRun, type FinishedRun } from './plan-schedule.ts';
+import {
+  chooseFormat,
+  planSchedule,
+  buildStatusAfterRun,
+  buildStatusDuringRun,
+  type FinishedRun,
+} from './plan-schedule.ts';
 import { runBackup } from './run-backup.ts';
 import type { TakeBackupDeps } from './take-backup.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
@@ -133,10 +139,12 @@ async function run(
     report(
       deps,
       name,
-      (current) => ({
-        ...current.status,
-        running: { ...running, message, items: items ?? current.status?.running?.items },
-      }),
+      (current) =>
+        buildStatusDuringRun(
+          current,
+          { ...running, message, items: items ?? current.status?.running?.items },
+          clock.now(),
+        ),
       running,
       signal,
     );

@@ -1,7 +1,8 @@
+import { memberStateOf } from '../api/cluster/member-state.ts';
 import type { ConditionText } from '../api/conditions.ts';
 import type { BackupSchedule } from '../api/generated/backup-schedule.ts';
 import { backupSchedules as resource } from '../api/generated/resources.ts';
-import { isMemberOffline } from '../api/healing/is-member-offline.ts';
+import { isOnline } from '../reconcilers/member/availability.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import { enqueueOnMemberAvailability } from './views/wakers.ts';
@@ -18,9 +19,10 @@ export function createBackupScheduleController(
     const subject = `member ${spec.member}, which should run it,`;
     if (member === undefined)
       return { status: 'False', reason: 'MemberNotFound', message: `${subject} does not exist` };
-    return isMemberOffline(member)
-      ? { status: 'False', reason: 'MemberOffline', message: `${subject} is offline` }
-      : undefined;
+    const { state } = memberStateOf(member);
+    return isOnline(member)
+      ? undefined
+      : { status: 'False', reason: 'MemberOffline', message: `${subject} is ${state}` };
   }
   return createController<BackupSchedule, undefined>(
     {

@@ -29,6 +29,7 @@ const features = {
     summary: 'snapshots, copies, exports and rollbacks of an instance with its volumes',
   },
   memberStates: { level: 7, summary: 'the member states Pending and Unreachable' },
+  passiveStatus: { level: 7, summary: 'observedGeneration of Identities and ImageRemotes' },
   standbyChecks: { level: 7, summary: 'checking that a standby copy exists before a healing' },
 } as const;
 

@@ -84,7 +84,7 @@ export interface ClusterLinkFailover {
  */
 export interface ClusterLinkStatus {
   /**
-   * The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value than the object's generation means that the status is out of date.
+   * The metadata.generation that this status describes. A lower value than the object's generation means that the status is out of date.
    */
   observedGeneration?: number | undefined;
   /**
