@@ -100,7 +100,7 @@ spec:
                 autoRepair:
                   description: >-
                     Whether instances move when a strict group is violated: one at a time, and within their disruption budgets.
-                    A move restarts an instance, unless it is live. Default: false.
+                    A move restarts an instance, unless it is live. Without this field, they move only if the Cluster's rebalancing is on.
                   type: boolean
                 description:
                   description: A free-form description.

@@ -52,12 +52,16 @@ export function createMaintenanceController(clusterView: ClusterView, tools: Con
   }
 
   function planBalance(): readonly Write[] {
+    const { enabled, maxMoves } = view.rebalancing();
     const round = new PassReservations(view);
-    const repairs = placementGroups
-      .list()
-      .filter((group) => isViolated(group) && isRepairWanted(group, view.rebalancing().enabled))
-      .flatMap((group) => planGroupRepair(group, view, round)?.entries ?? []);
-    return [...repairs.filter(({ stage }) => stage === 'due'), ...planLoads(round)];
+    const listDue = (group: PlacementGroup): readonly Write[] =>
+      planGroupRepair(group, view, round)?.entries.filter(({ stage }) => stage === 'due') ?? [];
+    const groups = placementGroups.list().filter((one) => isViolated(one) && isRepairWanted(one, enabled));
+    const asked = groups.filter((one) => isRepairWanted(one, false)).flatMap(listDue);
+    // The other groups are repaired only because rebalancing is on, so its limit holds for them.
+    const room = Math.max(0, maxMoves - clusterView.indexes.movingByReason.of('Rebalance').length);
+    const others = groups.values().filter((one) => !isRepairWanted(one, false));
+    return [...asked, ...others.flatMap(listDue).take(room), ...planLoads(round)];
   }
 
   function isRepairing(instance: Instance): boolean {

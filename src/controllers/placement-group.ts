@@ -27,7 +27,7 @@ export function createPlacementGroupController(clusterView: ClusterView, tools: 
       informer: informers.placementGroups,
       metadataSteps: [inUseProtectionStep],
       statusSteps: [groupUsageStep, inUseStep, groupSatisfiedStep],
-      deletionSteps: [groupUsageStep, inUseStep],
+      deletionSteps: [groupUsageStep, inUseStep, groupSatisfiedStep],
       depsFor,
       alsoOn: [
         enqueueReferencedObjects(clusterView, resource, tools.clock),

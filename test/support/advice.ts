@@ -55,5 +55,7 @@ export const adviceCases: Readonly<
     ['musterd join', 'reset'],
   ],
   'reconcilers/healing/member-healing.ts': [['muster cluster fenced', 'lost member']],
-  'reconcilers/maintenance/review.ts': [['muster cluster balance', 'not run: smoke/placement.test.ts runs it']],
+  'reconcilers/maintenance/review.ts': [
+    ['muster cluster balance', 'not run: smoke/placement.test.ts runs it'],
+  ],
 };

@@ -28,7 +28,7 @@ export interface PlacementGroupSpec {
    */
   scope?: ('member' | 'failureDomain') | undefined;
   /**
-   * Whether instances move when a strict group is violated: one at a time, and within their disruption budgets. A move restarts an instance, unless it is live. Default: false.
+   * Whether instances move when a strict group is violated: one at a time, and within their disruption budgets. A move restarts an instance, unless it is live. Without this field, they move only if the Cluster's rebalancing is on.
    */
   autoRepair?: boolean | undefined;
   /**

@@ -573,7 +573,7 @@ repair-request:
   copy: drop
   restore: drop
   meaning: >-
-    Asks for a repair, if it equals the `lastTransitionTime` of the false condition `Satisfied`. `muster cluster balance --repair` sets it.
+    A time. It asks for the repair of a violation that had begun by then. `muster cluster balance --repair` sets it.
 
 replica-cluster:
   part: annotation

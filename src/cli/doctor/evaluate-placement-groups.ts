@@ -1,3 +1,4 @@
+import { progressingReason } from '../../api/cluster/git.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { satisfiedCondition, violatedReason } from '../../api/placement/group-repair.ts';
@@ -7,7 +8,7 @@ import { warning, type Finding } from './finding.ts';
 export function evaluatePlacementGroups(groups: readonly PlacementGroup[]): readonly Finding[] {
   return groups.flatMap((group) => {
     const satisfied = findCondition(group.status, satisfiedCondition);
-    if (satisfied?.status !== 'False' || group.metadata.deletionTimestamp !== undefined) return [];
+    if (satisfied?.status !== 'False' || satisfied.reason === progressingReason) return [];
     const help =
       satisfied.reason === violatedReason
         ? 'muster cluster balance'

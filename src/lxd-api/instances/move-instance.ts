@@ -111,6 +111,12 @@ async function moveToPool(
   return startInstanceOperation(call, instance, migrating, (lasting) => followOperation(lasting, created));
 }
 
+/** A move that never began must not leave the instance pinned. */
+function buildRevertPatch({ spec: { placement = {} } }: Instance, current: Instance): object {
+  if (placement.member !== undefined || current.status?.move !== undefined) return buildCancelPatch(current);
+  return { spec: { placement: { member: null, clusterGroup: placement.clusterGroup ?? null } } };
+}
+
 async function move(call: Call, instance: Instance, target: string, name: string): Promise<Reply> {
   if (instance.status?.member === target)
     throw new LxdError(400, "Target must be different than instance's current location");
@@ -132,7 +138,7 @@ async function move(call: Call, instance: Instance, target: string, name: string
     } catch (error) {
       // Revert the request: in LXD a failed move is not retried later.
       if (readMoveBlocker(last) !== undefined && !isAtTarget(last, target))
-        await patchInstance({ ...lasting, signal: lasting.lasting }, last, buildCancelPatch(last));
+        await patchInstance({ ...lasting, signal: lasting.lasting }, last, buildRevertPatch(instance, last));
       throw error;
     }
     if (name !== instance.metadata.name)

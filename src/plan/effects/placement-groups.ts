@@ -24,7 +24,7 @@ export function forecastGroupViolations(scenario: Scenario): readonly PlacementG
     const isSameRule = isDeepStrictEqual(readRule(earlier), readRule(group));
     const isWorse = !isSameRule || violation.excess > (earlierViolation?.excess ?? 0);
     if (isWorse)
-      scenario.note(group, { type: 'AtRisk', message: `it would be violated: ${violation.message}` });
+      scenario.note(group, { type: 'AtRisk', message: `the change violates it: ${violation.message}` });
     const wasRepaired = earlier !== undefined && isRepaired(earlier, scenario.before);
     return isRepaired(group, after) && (isWorse || !wasRepaired);
   });

@@ -174,7 +174,7 @@ function checkExpressions(
         return [];
       const failure = results.find((result) => typeof result === 'object');
       return failure === undefined
-        ? problem('NoMemberPasses', 'placement.filters', `${name} refuses every member`)
+        ? problem('NoMemberPasses', 'placement.filters', `the filter named ${name} refuses every member`)
         : problem('ExpressionFails', `placement.${role}s`, `${name} cannot be evaluated: ${failure.problem}`);
     }),
   );

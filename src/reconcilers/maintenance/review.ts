@@ -90,7 +90,7 @@ function reviewRebalance(deps: ReviewDeps): Plan {
   const round = new PassReservations(deps);
   const entries: InstancePlanEntry[] = [];
   const obstacles: string[] = [];
-  for (const group of deps.listGroups()) {
+  for (const group of deps.listGroups().filter(({ metadata }) => !isDeleting(metadata))) {
     const repair = planGroupRepair(group, deps, round);
     if (repair === undefined) continue;
     entries.push(...repair.entries);

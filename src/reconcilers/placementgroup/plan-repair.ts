@@ -1,7 +1,10 @@
+import { isMemberFailing, memberStateOf } from '../../api/cluster/member-state.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { findActiveMove } from '../../api/instance/claim.ts';
 import { isReady } from '../../api/instance/is-ready.ts';
+import { isStoppedByEvacuation } from '../../api/placement/evacuation.ts';
+import { isRequestedAfter } from '../../api/placement/group-repair.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { findMovingForwardTarget } from '../maintenance/find-moving-forward-target.ts';
@@ -59,29 +62,55 @@ export function planGroupRepair(
   return { violation, obstacle: remaining, ...startOneMove(moves, search, round) };
 }
 
-/** A move, an edit, an evacuation or a return changes the picture, and may end the violation. */
+/** Returns the move, evacuation or return that takes the group's instances one by one, and so passes through a violation. */
+export function findPassingCause(instances: readonly Instance[], deps: RebalanceDeps): string | undefined {
+  for (const instance of instances) {
+    const { name } = instance.metadata;
+    const move = findActiveMove(instance);
+    if (move !== undefined) return `${name} is moving to ${move.to}`;
+    const host = deps.getMember(instance.status?.member ?? '');
+    if (host !== undefined && mustAvoidMember(instance, host)) {
+      if (isStoppedByEvacuation(instance)) continue;
+      return `${name} has yet to leave ${host.metadata.name}`;
+    }
+    const home = deps.getMember(instance.status?.evacuation?.from ?? '');
+    if (home === undefined || home === host || mustAvoidMember(instance, home)) continue;
+    if (planReturn(instance, home, deps, { planned: new Map(), isFull: false }).action === 'Move')
+      return `${name} has yet to return to ${home.metadata.name}`;
+  }
+  return undefined;
+}
+
+/** Returns what a repair must not interfere with. */
 function findEarlierWork(
   instances: readonly Instance[],
   deps: RebalanceDeps,
 ): Pick<GroupRepair, 'message' | 'state'> | undefined {
+  const passing = findPassingCause(instances, deps);
+  if (passing !== undefined) return { state: 'moving', message: passing };
   for (const instance of instances) {
-    const { name } = instance.metadata;
-    const move = findActiveMove(instance);
-    if (move !== undefined) return { state: 'moving', message: `${name} is moving to ${move.to}` };
-    if (
-      instance.status?.member !== undefined &&
-      instance.status.observedGeneration !== instance.metadata.generation
-    )
-      return { state: 'waiting', message: `${name} has a change that its member has not reported on yet` };
-    const host = deps.getMember(instance.status?.member ?? '');
-    if (host !== undefined && mustAvoidMember(instance, host))
-      return { state: 'waiting', message: `${name} is on ${host.metadata.name}, which is evacuated` };
-    const home = deps.getMember(instance.status?.evacuation?.from ?? '');
-    if (home === undefined || home === host || mustAvoidMember(instance, home)) continue;
-    if (planReturn(instance, home, deps, { planned: new Map(), isFull: false }).action === 'Move')
-      return { state: 'waiting', message: `${name} has yet to return to ${home.metadata.name}` };
+    const { metadata, status } = instance;
+    const host = deps.getMember(status?.member ?? '');
+    if (host === undefined) continue;
+    const place = `${metadata.name} is on ${host.metadata.name}`;
+    if (isMemberFailing(host))
+      return { state: 'impossible', message: `${place}, which is ${memberStateOf(host).state}` };
+    if (mustAvoidMember(instance, host))
+      return { state: 'impossible', message: `${place}, which is evacuated` };
+    if (status?.observedGeneration !== metadata.generation)
+      return {
+        state: 'waiting',
+        message: `${metadata.name} has a change that its member has not reported on yet`,
+      };
+    // Whatever keeps it down there could take down the next one too.
+    if (wasRebalanced(instance) && !isReady(instance))
+      return { state: 'waiting', message: `${metadata.name} has not become Ready since its move` };
   }
   return undefined;
+}
+
+function wasRebalanced({ status: { move, lastMove, member } = {} }: Instance): boolean {
+  return move !== undefined || (lastMove?.reason === 'Rebalance' && lastMove.to === member);
 }
 
 /** Each move uses an empty unit, so even some of the moves are an improvement. */
@@ -140,7 +169,7 @@ function findTarget(
   const refuse = (why: string): { obstacle: string } => ({
     obstacle: `${instance.metadata.name} cannot move: ${why}`,
   });
-  const blocker = findRebalanceBlocker(instance, deps) ?? findRecentFailure(instance, deps.nowMs());
+  const blocker = findRebalanceBlocker(instance, deps) ?? findRecentFailure(instance, group, deps);
   if (blocker !== undefined) return refuse(blocker);
   const among = deps
     .listMembers()
@@ -159,10 +188,17 @@ function findTarget(
   return place.kind === 'found' ? { member: place.member } : refuse(place.message);
 }
 
-function findRecentFailure({ status }: Instance, nowMs: number): string | undefined {
+/** A failed move may have restarted the instance, so it is repeated only after the cooldown, or for a request made since. */
+function findRecentFailure(
+  { status }: Instance,
+  group: PlacementGroup,
+  deps: RebalanceDeps,
+): string | undefined {
   const { result, endedAt = '', message = 'no reason reported' } = status?.lastMove ?? {};
-  return result === 'Failed' && nowMs - Date.parse(endedAt) < retryFailedMoveMs
-    ? `its last move failed, and is retried after five minutes: ${message}`
+  const { cooldownSeconds } = deps.rebalancing();
+  const isRecent = deps.nowMs() - Date.parse(endedAt) < Math.max(cooldownSeconds * 1_000, retryFailedMoveMs);
+  return result === 'Failed' && isRecent && !isRequestedAfter(group, endedAt)
+    ? `its last move failed: ${message}`
     : undefined;
 }
 
@@ -183,7 +219,7 @@ function startOneMove(
   for (const [instance, to] of moves) {
     const { name } = instance.metadata;
     const delay = started === undefined ? reserveTurn(instance, deps, round) : 'its turn';
-    if (delay === undefined) started = `${name} is moving to ${to}`;
+    if (delay === undefined) started = `${name} moves to ${to} next`;
     else wait ??= `${name} waits for ${delay}`;
     round.planned.set(keyOf(instance), to);
     entries.push({

@@ -226,7 +226,7 @@ describe('plan: on three members', function () {
     for (const changed of [group({ policy: 'spread' }), inGroup('left', other), inGroup('third', other)]) {
       assert.match(
         await dryRun(changed),
-        /^Warning: PlacementGroup pair: it would be violated: .* has left/m,
+        /^Warning: PlacementGroup pair: the change violates it: .* has left/m,
       );
       assert.match((await effectsOf(changed)).join(), /PlacementGroup pair: (Change )?AtRisk/);
     }

@@ -50,7 +50,12 @@ describe('reconcilers/placementgroup: the repair of a group', () => {
   const cases = [
     ['a group that keeps its policy', spread, build('abc'), undefined],
     ['a permissive group', { ...spread, rigor: 'permissive' }, build('aaa'), undefined],
-    ['one move at a time', spread, build('aaa'), /^moving; db-2>b due; db-1>c waiting; db-2 is moving to b$/],
+    [
+      'one move at a time',
+      spread,
+      build('aaa'),
+      /^moving; db-2>b due; db-1>c waiting; db-2 moves to b next$/,
+    ],
     ['a stopped instance first', spread, build('aa', { 0: { state: 'Stopped' } }), /^moving; db-0>b due;/],
     ['around a pinned instance', spread, build('aA'), /^moving; db-0>b due;/],
     ['two pinned instances', spread, build('AA'), /^impossible; db-1 cannot move: spec.placement.member/],
@@ -67,13 +72,14 @@ describe('reconcilers/placementgroup: the repair of a group', () => {
       /^impossible.*Ready/,
     ],
     ['after an edit', spread, build('aa', { 0: { observedGeneration: 0 } }), /^waiting; db-0 has a change/],
-    ['after a move', spread, build('aaa', { 0: { move: { to: 'c' } } }), /^moving; db-0 is moving to c$/],
     [
-      'after a return',
-      spread,
-      build('aa', { 0: { evacuation: { from: 'c' } } }),
-      /^waiting; db-0 has yet to/,
+      'not after a move that left an instance down',
+      compact,
+      build('aab', { 0: { conditions: [], lastMove: { reason: 'Rebalance', to: 'a' } } }),
+      /^waiting; db-0 has not become Ready/,
     ],
+    ['after a move', spread, build('aaa', { 0: { move: { to: 'c' } } }), /^moving; db-0 is moving to c$/],
+    ['after a return', spread, build('aa', { 0: { evacuation: { from: 'c' } } }), /^moving; db-0 has yet to/],
     ['not right after a failure', spread, build('Aa', { 1: failed }), /^impossible; db-1 .*: no space$/],
   ] as const;
   for (const [title, spec, instances, wanted] of cases)
@@ -89,9 +95,11 @@ describe('reconcilers/placementgroup: the repair of a group', () => {
       'waiting; db-1>b waiting; db-1 waits for disruption budget few',
     );
     const evacuated = [buildMember('a', { spec: { evacuated: true } }), buildMember('b')];
+    assert.equal(describeRepair(spread, build('aa'), {}, evacuated), 'moving; db-0 has yet to leave a');
+    const unreachable = [buildMember('a', { status: { state: 'Unreachable' } }), buildMember('b')];
     assert.equal(
-      describeRepair(spread, build('aa'), {}, evacuated),
-      'waiting; db-0 is on a, which is evacuated',
+      describeRepair(compact, build('aab'), {}, unreachable),
+      'impossible; db-0 is on a, which is Unreachable',
     );
     assert.equal(describeRepair(spread, build('aa'), nowhere), 'impossible; db-1 cannot move: no room');
   });
@@ -162,7 +170,11 @@ describe('reconcilers/placementgroup/satisfied', () => {
     assert.match(await judge({ ...spread, autoRepair: true }, 'aa'), /^waiting: Progressing/);
     assert.match(await judge({ ...spread, autoRepair: true }, 'AA'), /^waiting: CannotRepair/);
     assert.match(await judge(spread, 'aa', { others: { rebalancing } }), /^waiting: Progressing/);
+    assert.match(
+      await judge({ ...spread, autoRepair: false }, 'aa', { others: { rebalancing } }),
+      /^blocked: Violated/,
+    );
     assert.match(await judge(spread, 'aa', { request }), /^waiting: Progressing/);
-    assert.match(await judge(spread, 'aa', { request: '2020-01-01T00:00:00Z' }), /^blocked: Violated/);
+    assert.match(await judge(spread, 'aa', { request: '1960-01-01T00:00:00Z' }), /^blocked: Violated/);
   });
 });
