@@ -64,10 +64,28 @@ const homes = {
 };
 // A backend imports no folder beside its own, but for those that are there for all of them.
 const backends = {
-  storage: { folders: '[^/]+', shared: ['block', 'content', 'mounted', 'raw'] },
+  storage: { folders: '[^/]+', shared: ['block', 'content', 'mounted', 'raw', 'transfer'] },
   network: { folders: '[^/]+', shared: [] },
-  instance: { folders: 'lxc|qemu|sim|backend', shared: ['backend'] },
+  instance: { folders: 'lxc|qemu|backend', shared: ['backend'] },
 };
+
+// The folders of src/hostagent/, from below: each imports those before it. docs/development/layout.md draws them.
+const agentLayers = [
+  ...['exec', 'shared', 'system', 'cgroup', 'drift'],
+  ...['storage', 'ceph', 'ovn', 'network', 'device', 'image', 'git', 'lease', 'instance'],
+  ...['member', 'update', 'virtual-address', 'bgp', 'zone', 'host', 'sim'],
+  ...['volume', 'trash', 'snapshot', 'erasure', 'standby', 'move'],
+  ...['agents', 'shutdown', 'loops'],
+];
+const agentLayer = (folder, index) => ({
+  name: `hostagent-${folder}-imports`,
+  severity: 'error',
+  from: { path: `^src/hostagent/${folder}/` },
+  to: {
+    path: '^src/hostagent/',
+    pathNot: agentLayers.slice(0, index + 1).map((below) => `^src/hostagent/${below}/`),
+  },
+});
 
 // The folders of web/, from below: each imports those before it. The editor is loaded by the pages of objects, and uses their parts.
 const webLayers = ['model', 'api', 'widgets', 'dock', '(objects|editor)', 'views', 'pages'];
@@ -137,6 +155,16 @@ export default {
       severity: 'error',
       from: { path: '^src/', pathNot: '^src/hostagent/snapshot/' },
       to: { path: '^src/hostagent/snapshot/(freeze-writers|take-together).ts$' },
+    },
+    ...agentLayers.map(agentLayer),
+    {
+      name: 'hostagent-folders-have-a-layer',
+      severity: 'error',
+      from: {},
+      to: {
+        path: '^src/hostagent/[^/]+/',
+        pathNot: agentLayers.map((folder) => `^src/hostagent/${folder}/`),
+      },
     },
     ...webLayers.map(webLayer),
     {

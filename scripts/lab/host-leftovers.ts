@@ -10,7 +10,7 @@ import { endProcess, findProcessesIn, findProcessesOf } from './processes.ts';
 import { tryCommand } from './run-command.ts';
 import { describeNamespacePrefix, type LabMember, type LabSpec } from './spec.ts';
 import { recordShutdown } from '../../src/hostagent/shutdown/host-boot.ts';
-import { buildHostAgentPaths } from '../../src/hostagent/host-agent-paths.ts';
+import { buildHostAgentPaths } from '../../src/hostagent/shared/host-agent-paths.ts';
 import { isAccessible } from '../../src/base/is-accessible.ts';
 
 // Where the host agent keeps its containers, inside the data directory.

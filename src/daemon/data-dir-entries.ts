@@ -1,7 +1,7 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { acmeHooksDirectory } from '../api/cluster/acme.ts';
-import { hostDirectories } from '../hostagent/host-agent-paths.ts';
+import { hostDirectories } from '../hostagent/shared/host-agent-paths.ts';
 import { listMemberFiles, type DataDir } from '../membership/files/data-dir.ts';
 
 /** Entries that the administrator creates or wants to keep. They may exist before a member, and survive its removal. */

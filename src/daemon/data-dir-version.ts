@@ -3,7 +3,7 @@ import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { OperatorError } from '../base/operator-error.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
-import { buildHostAgentPaths, type HostAgentPaths } from '../hostagent/host-agent-paths.ts';
+import { buildHostAgentPaths, type HostAgentPaths } from '../hostagent/shared/host-agent-paths.ts';
 import { migrateImportFiles } from '../hostagent/image/migrate-import-files.ts';
 import { migrateLeases } from '../hostagent/network/bridge/migrate-leases.ts';
 import type { DataDir } from '../membership/files/data-dir.ts';

@@ -1,5 +1,5 @@
 import { findLxcfsDirectory } from '../base/lxcfs.ts';
-import { createHost, type DriverFamily, type Host, type HostDeps } from '../hostagent/host.ts';
+import { createHost, type DriverFamily, type Host, type HostDeps } from '../hostagent/host/host.ts';
 
 export async function openHost(drivers: DriverFamily, given: HostDeps): Promise<Host> {
   const deps: HostDeps = {

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { HostError } from './exec/host-error.ts';
-import type { Host } from './host.ts';
-import { createInstanceDisks } from './instance/disk/create-instance-disks.ts';
-import { createInstanceRecords } from './instance/instance-records.ts';
+import type { Host } from './host/host.ts';
+import { createInstanceDisks } from './agents/instance/create-instance-disks.ts';
+import { createInstanceRecords } from './storage/instance-records.ts';
 import { listInstanceIds } from './instance/strays/list-instance-ids.ts';
-import { removeFromHost } from './instance/remove-instance.ts';
+import { removeFromHost } from './erasure/remove-instance.ts';
 import { tearDownNetwork, type NetworkRecord } from './network/network-agent.ts';
-import { createJobs } from './jobs.ts';
-import { createRecordStore } from './record-store.ts';
+import { createJobs } from './shared/jobs.ts';
+import { createRecordStore } from './shared/record-store.ts';
 import { tearDownPool, type PoolRecord } from './storage/pool-agent.ts';
 
 export interface ResetOptions {

@@ -10,9 +10,9 @@ import type {
 } from '../apiserver/subresources/streamed-subresource.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
-import { wipeDisk } from '../hostagent/disk/block-devices.ts';
-import { listDisks, readResources } from '../hostagent/disk/read-resources.ts';
-import type { Host } from '../hostagent/host.ts';
+import { wipeDisk } from '../hostagent/storage/block-devices.ts';
+import { listDisks, readResources } from '../hostagent/host/read-resources.ts';
+import type { Host } from '../hostagent/host/host.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 import { sendState } from './serve-state.ts';
 

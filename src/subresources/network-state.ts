@@ -4,8 +4,8 @@ import { networks } from '../api/generated/resources.ts';
 import { musterGroup } from '../api/meta.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import { createDeadline } from '../base/deadline.ts';
-import type { Host } from '../hostagent/host.ts';
-import { networkInterfaceName } from '../hostagent/network/names.ts';
+import type { Host } from '../hostagent/host/host.ts';
+import { networkInterfaceName } from '../hostagent/shared/network-names.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 import { sendState } from './serve-state.ts';
 

@@ -4,7 +4,7 @@ import { findBackupRestoreClaim } from '../api/instance/claim.ts';
 import { isHeldForHandover } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
-import { instanceHostName } from '../hostagent/instance/names.ts';
+import { instanceHostName } from '../hostagent/shared/instance-names.ts';
 
 /** Calls `open` with the instance's name on this host. Throws a user-facing error if the instance's state prevents that. */
 export async function openInstance<T>(

@@ -10,11 +10,11 @@ import type {
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../base/describe-error.ts';
-import { uidOf } from '../hostagent/agent-tools.ts';
-import type { Host } from '../hostagent/host.ts';
-import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
-import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
-import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
+import { uidOf } from '../hostagent/shared/agent-tools.ts';
+import type { Host } from '../hostagent/host/host.ts';
+import { instanceHostName, volumeName } from '../hostagent/shared/instance-names.ts';
+import { findVolumePool } from '../hostagent/host/find-volume-pool.ts';
+import { volumeIdOf } from '../hostagent/shared/volume-id.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
 
 type FillServerDeps = ServingDeps<{ readonly host: Host }>;

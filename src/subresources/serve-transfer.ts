@@ -17,22 +17,26 @@ import type {
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
 import { repeat } from '../base/repeat.ts';
-import { uidOf } from '../hostagent/agent-tools.ts';
-import type { Host } from '../hostagent/host.ts';
+import { uidOf } from '../hostagent/shared/agent-tools.ts';
+import type { Host } from '../hostagent/host/host.ts';
 import type { LiveMigrationTarget } from '../hostagent/instance/driver.ts';
-import { instanceHostName, volumeName } from '../hostagent/instance/names.ts';
-import { locateSnapshot } from '../hostagent/snapshot/locate-snapshot.ts';
+import { instanceHostName, volumeName } from '../hostagent/shared/instance-names.ts';
+import { locateSnapshot } from '../hostagent/storage/locate-snapshot.ts';
 import type { SendVolumeRequest } from '../hostagent/storage/driver.ts';
-import { findVolumePool } from '../hostagent/storage/find-volume-pool.ts';
+import { findVolumePool } from '../hostagent/host/find-volume-pool.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import {
   completeOutcome,
   outcomeTrailer,
   refusedOutcome,
   transferIdleTimeoutMs,
-} from '../hostagent/transfer/remote-source.ts';
-import { toSnapshotCall, parseCall, type TransferCall } from '../hostagent/transfer/volume-transfer.ts';
-import { volumeIdOf } from '../hostagent/volume/volume-id.ts';
+} from '../hostagent/instance/disk/remote-source.ts';
+import {
+  toSnapshotCall,
+  parseCall,
+  type TransferCall,
+} from '../hostagent/storage/transfer/volume-transfer.ts';
+import { volumeIdOf } from '../hostagent/shared/volume-id.ts';
 import { forwardRequest, type ForwardingContext } from './forward-request.ts';
 
 export interface TransferDeps {

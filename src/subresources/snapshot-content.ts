@@ -6,7 +6,7 @@ import { musterGroup } from '../api/meta.ts';
 import { idCountHeader, metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Host } from '../hostagent/host.ts';
+import type { Host } from '../hostagent/host/host.ts';
 import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
 import type { ArchiveMode } from '../hostagent/storage/driver.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';

@@ -6,7 +6,7 @@ import { musterGroup } from '../api/meta.ts';
 import { metadataBytesHeader } from '../api/storage/snapshot-content.ts';
 import type { StreamedSubresource } from '../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../base/describe-error.ts';
-import type { Host } from '../hostagent/host.ts';
+import type { Host } from '../hostagent/host/host.ts';
 import { openTrashContent } from '../hostagent/trash/open-content.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readOsdLabel, wipeDisk } from '../../src/hostagent/disk/block-devices.ts';
-import { listDisks } from '../../src/hostagent/disk/read-resources.ts';
+import { readOsdLabel, wipeDisk } from '../../src/hostagent/storage/block-devices.ts';
+import { listDisks } from '../../src/hostagent/host/read-resources.ts';
 import type { PoolRef, StorageDriver } from '../../src/hostagent/storage/driver.ts';
 import { refuseLockedPool } from '../../src/hostagent/storage/locked-pool.ts';
 import { received, runInVolume, sent, transferOnce } from '../support/contracts/transfer-contract.ts';

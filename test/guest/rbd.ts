@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { systemClock as clock } from '../../src/base/clock.ts';
-import { createHost, type Host } from '../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../src/hostagent/host/host.ts';
 import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 

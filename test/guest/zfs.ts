@@ -17,7 +17,7 @@ import {
   endTransfer,
   readOffer,
   type VolumeSource,
-} from '../../src/hostagent/transfer/volume-transfer.ts';
+} from '../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { describeBlockDriver } from '../support/contracts/block-driver-contract.ts';
 import { describeMachineDisk } from '../support/contracts/machine-disk-contract.ts';
 import { describeRawDisk, findDiskOf, useDisk } from '../support/contracts/raw-disk-contract.ts';

@@ -9,7 +9,7 @@ import { systemClock } from '../../src/base/clock.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { createCommandBroker } from '../../src/hostagent/exec/command-broker.ts';
 import { HostError } from '../../src/hostagent/exec/host-error.ts';
-import { createHost } from '../../src/hostagent/host.ts';
+import { createHost } from '../../src/hostagent/host/host.ts';
 import { createImageStore } from '../../src/hostagent/image/image-store.ts';
 import type { PoolRef, StorageStep } from '../../src/hostagent/storage/driver.ts';
 import { damage, damageBytes, type Damage } from './damage.ts';

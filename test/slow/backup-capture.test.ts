@@ -4,7 +4,7 @@ import { glob, readFile } from 'node:fs/promises';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import type { InstanceBackup } from '../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../src/api/generated/snapshot.ts';
-import { locateSnapshot } from '../../src/hostagent/snapshot/locate-snapshot.ts';
+import { locateSnapshot } from '../../src/hostagent/storage/locate-snapshot.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';

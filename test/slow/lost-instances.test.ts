@@ -11,7 +11,7 @@ import { findCondition } from '../../src/api/conditions.ts';
 import type { MemberStatusStray } from '../../src/api/generated/member.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
 import { assumeNoStraysAnnotation, discardStraysAnnotation } from '../../src/api/names.ts';
-import { hostDirectories } from '../../src/hostagent/host-agent-paths.ts';
+import { hostDirectories } from '../../src/hostagent/shared/host-agent-paths.ts';
 import { clusterTimeoutMs, useTestCluster, writeContexts } from '../support/cluster.ts';
 import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-database.ts';
 import { eventually } from '../support/eventually.ts';

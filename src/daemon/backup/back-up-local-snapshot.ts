@@ -10,11 +10,11 @@ import {
   type SaveProgressOptions,
 } from '../../backup/restic/save-content.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { Host } from '../../hostagent/host.ts';
+import type { Host } from '../../hostagent/host/host.ts';
 import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
-import { findVolumePool } from '../../hostagent/storage/find-volume-pool.ts';
-import { estimateSize } from '../../hostagent/transfer/transfer-progress.ts';
-import type { VolumeSource } from '../../hostagent/transfer/volume-transfer.ts';
+import { findVolumePool } from '../../hostagent/host/find-volume-pool.ts';
+import { estimateSize } from '../../hostagent/storage/transfer/transfer-progress.ts';
+import type { VolumeSource } from '../../hostagent/storage/transfer/volume-transfer.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { type IncrementalSaveRequest, saveDiskIncrementally } from './save-disk-incrementally.ts';
 

@@ -8,7 +8,7 @@ import { reconcileRestores, type RestoreDeps } from '../../restore/reconcile-res
 import { oneAtATime } from '../../base/keyed-mutex.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';
-import { buildHostAgentPaths } from '../../hostagent/host-agent-paths.ts';
+import { buildHostAgentPaths } from '../../hostagent/shared/host-agent-paths.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';

@@ -14,7 +14,7 @@ import {
 import { describeError } from '../../base/describe-error.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { splitLines } from '../../base/split-lines.ts';
-import { piecesProgram } from '../../hostagent/storage/disk-program.ts';
+import { piecesProgram } from '../../hostagent/exec/disk-program.ts';
 import { type ChangeTrackedSnapshot, nameBaseline } from '../../hostagent/storage/change-tracked-snapshot.ts';
 import { DiskBackupHistory, type LastBackup } from './disk-backup-history.ts';
 

@@ -1,7 +1,7 @@
 import { findMemberAddressProblem } from '../../api/cluster/member-address.ts';
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
-import type { DriverFamily } from '../../hostagent/host.ts';
+import type { DriverFamily } from '../../hostagent/host/host.ts';
 import { listLocalSubnets } from '../../membership/addresses/read-address-facts.ts';
 import { isWildcard, requireAddress } from '../../membership/client/address.ts';
 import { readConfig, type MemberConfig } from '../../membership/files/config.ts';

@@ -2,7 +2,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createLogger, type Logger, type LogLevel } from '../../base/logger.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
-import type { DriverFamily } from '../../hostagent/host.ts';
+import type { DriverFamily } from '../../hostagent/host/host.ts';
 import { resetHost } from '../../hostagent/reset-host.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { clearDataDir } from '../data-dir-entries.ts';

@@ -5,7 +5,7 @@ import { isolateProcess } from '../../base/isolation.ts';
 import { createLogger, type Logger, type LogLevel } from '../../base/logger.ts';
 import { readVersion } from '../../base/release-root.ts';
 import { readShutdownUnitState } from '../../base/shutdown-unit.ts';
-import type { DriverFamily } from '../../hostagent/host.ts';
+import type { DriverFamily } from '../../hostagent/host/host.ts';
 import { requireConfig } from '../../membership/files/config.ts';
 import { describeDataDir, type DataDir } from '../../membership/files/data-dir.ts';
 import { lockDataDir } from '../../membership/files/lock.ts';

@@ -19,7 +19,7 @@ import { createPruneJudges } from '../../plan/prune/create-prune-judges.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
 import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
 import { createCaRotationControl } from '../../membership/authority/authority-control.ts';
-import type { ResolvePath } from '../../hostagent/host-paths.ts';
+import type { ResolvePath } from '../../hostagent/shared/host-paths.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
 import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';

@@ -7,7 +7,7 @@ import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { MemberProbe } from '../../controllers/reachability.ts';
 import type { CommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../hostagent/exec/command.ts';
-import type { DriverFamily } from '../../hostagent/host.ts';
+import type { DriverFamily } from '../../hostagent/host/host.ts';
 import type { ClockReferences } from '../../membership/clock/clock-references.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
 import type { verifyDatabaseBackup } from '../backup/verify-database-backup.ts';

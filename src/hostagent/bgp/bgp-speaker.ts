@@ -13,7 +13,7 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import { identifyProcess, type ProcessIdentity } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
-import type { HostAgentPaths } from '../host-agent-paths.ts';
+import type { HostAgentPaths } from '../shared/host-agent-paths.ts';
 import type { SpeakerSpec } from './plan-speaker.ts';
 import { renderSpeaker, type Setting } from './render-speaker.ts';
 

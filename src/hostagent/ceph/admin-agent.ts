@@ -6,7 +6,7 @@ import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitStatus, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitStatus, type AgentTools, type Reconcile } from '../shared/agent-tools.ts';
 import { runCephCommand, pathInCephDirectory, type CephTools } from './ceph-tools.ts';
 import {
   chooseReplicationLayout,

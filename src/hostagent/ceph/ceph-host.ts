@@ -6,7 +6,7 @@ import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { pathInCephDirectory, type CephTools, runCephCommandJson } from './ceph-tools.ts';
 import { Daemons } from './daemons.ts';
-import { configFileOf, formatConfig, formatKeyring, type CephConfig } from './format-config.ts';
+import { configFileOf, formatConfig, formatKeyring, type CephConfig } from '../storage/ceph/format-config.ts';
 import { eraseOsd } from './osds.ts';
 
 export type CephKeys = Readonly<Record<'admin' | 'mon', string>>;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { configFileOf } from './format-config.ts';
+import { configFileOf } from '../storage/ceph/format-config.ts';
 
 export interface CephTools {
   readonly commands: CommandRunner;

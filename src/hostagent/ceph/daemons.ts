@@ -8,7 +8,7 @@ import { sendSignal } from '../exec/process-identity.ts';
 import { readText } from '../exec/read-text.ts';
 import { findService, stopService, type Service } from '../exec/service.ts';
 import { pathInCephDirectory, type CephTools } from './ceph-tools.ts';
-import { configFileOf } from './format-config.ts';
+import { configFileOf } from '../storage/ceph/format-config.ts';
 
 export interface Daemon {
   readonly kind: 'mds' | 'mgr' | 'mon' | 'osd';

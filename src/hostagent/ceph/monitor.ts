@@ -5,7 +5,7 @@ import { isAccessible } from '../../base/is-accessible.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { runCephCommand, pathInCephDirectory, runOfflineCephTool, type CephTools } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
-import { formatMonitorAddress } from './format-config.ts';
+import { formatMonitorAddress } from '../storage/ceph/format-config.ts';
 
 export interface MonitorBootstrap {
   readonly fsid: string;

@@ -5,8 +5,8 @@ import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { encodeCephKey } from '../../api/storage/ceph.ts';
 import { explainClosedDevice } from '../../base/encryption/explain-lock.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { uidOf } from '../agent-tools.ts';
-import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../disk/block-devices.ts';
+import { uidOf } from '../shared/agent-tools.ts';
+import { isBusy, listDevices, readOsdLabel, wipeDisk } from '../storage/block-devices.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { readText } from '../exec/read-text.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
@@ -19,7 +19,7 @@ import {
   type CephTools,
 } from './ceph-tools.ts';
 import type { Daemon } from './daemons.ts';
-import { formatKeyring } from './format-config.ts';
+import { formatKeyring } from '../storage/ceph/format-config.ts';
 import type { LeavingOsd } from './plan.ts';
 import type { OsdMap } from './read-report.ts';
 

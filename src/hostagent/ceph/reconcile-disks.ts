@@ -1,7 +1,7 @@
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import type { MemberStatusCephDaemon, MemberStatusCephDisk } from '../../api/generated/member.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf } from '../shared/agent-tools.ts';
 import type { CephHost } from './ceph-host.ts';
 import type { DaemonRevision } from './daemons.ts';
 import { describeOsd, eraseOsd, isOsdSafeToDestroy, prepareOsd, readOsdMap } from './osds.ts';

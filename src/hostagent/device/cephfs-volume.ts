@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { withManagedConfig } from '../ceph/format-config.ts';
+import { withManagedConfig } from '../storage/ceph/format-config.ts';
 import { describeCephFuse, describeMachineFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
 import { volumesDirectory } from '../storage/pool-files.ts';
-import { volumeIdOf } from '../volume/volume-id.ts';
+import { volumeIdOf } from '../shared/volume-id.ts';
 import type { DeviceProblem, ResolvedDisk } from './driver.ts';
 import { resolveVolume } from './volume.ts';
 

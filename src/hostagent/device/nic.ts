@@ -11,8 +11,8 @@ import { admitsNamespace, describeNotAdmitted, spansMembers } from '../../api/ne
 import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { isParentType, parentInterfaceOn } from '../../api/network/parent-network.ts';
 import type { NetworkHost } from '../network/driver.ts';
-import { networkLabel } from '../network/names.ts';
-import { describeNic, buildNicParentFields } from '../network/parent/describe-nic.ts';
+import { networkLabel } from '../shared/network-names.ts';
+import { describeNic, buildNicParentFields } from './describe-nic.ts';
 import type { DeviceProblem, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
 import {
   describeUnmetAddressRequest,

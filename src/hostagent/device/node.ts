@@ -3,7 +3,7 @@ import { realpath } from 'node:fs/promises';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 import { O_PATH, openWithoutLinks } from '../../base/open-without-links.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
-import type { ResolvePath } from '../host-paths.ts';
+import type { ResolvePath } from '../shared/host-paths.ts';
 import type { DeviceDriver, ResolvedDeviceNode } from './driver.ts';
 
 export function resolveNode(

@@ -1,8 +1,8 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseNatEndpoints, type ProxyAddress } from '../../api/instance/proxy-address.ts';
-import { networkInterfaceName } from '../network/names.ts';
+import { networkInterfaceName } from '../shared/network-names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
-import { ipFamilyOf } from '../network/nft-syntax.ts';
+import { ipFamilyOf } from '../system/nft-syntax.ts';
 import type { Nic } from './driver.ts';
 
 /**

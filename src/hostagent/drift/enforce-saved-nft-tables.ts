@@ -1,7 +1,7 @@
 import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { EnforcedNftTables } from './enforced-nft-tables.ts';
 import { watchKernel } from './watch-kernel.ts';

@@ -1,7 +1,7 @@
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { listLinks } from '../network/list-links.ts';
+import { listLinks } from '../system/list-links.ts';
 import {
   type WantedTable,
   digestListing,

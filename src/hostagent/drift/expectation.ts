@@ -1,7 +1,7 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { quoteForShell } from '../../base/quote-for-shell.ts';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
-import type { Link } from '../network/list-links.ts';
+import type { Link } from '../system/list-links.ts';
 import type { HostState, Route } from './host-state.ts';
 
 /** One thing that Muster has set on the host, and how to see whether it is still so. */

@@ -1,6 +1,6 @@
 import { parseJson } from '../../base/json-object.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { type Link, listLinks } from '../network/list-links.ts';
+import { type Link, listLinks } from '../system/list-links.ts';
 
 /** A route in the output of `ip -json route show`. */
 export interface Route {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../base/release-root.ts';
-import type { IdMap } from '../id-map.ts';
-import { withIdmappedMount } from '../storage/disk-program.ts';
+import type { IdMap } from './id-map.ts';
+import { withIdmappedMount } from './disk-program.ts';
 import type { Command } from './command.ts';
 
 /** Muster's own helper: see `native/muster-vm/main.c`. */

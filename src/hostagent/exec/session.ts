@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import type { IdMap } from '../id-map.ts';
+import type { IdMap } from './id-map.ts';
 
 export interface TerminalSize {
   readonly columns: number;

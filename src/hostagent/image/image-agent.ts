@@ -6,7 +6,7 @@ import { keyOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import type { AgentTools, Reconcile } from '../agent-tools.ts';
+import type { AgentTools, Reconcile } from '../shared/agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { importImage, type ImportDeps } from './import-image.ts';

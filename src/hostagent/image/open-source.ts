@@ -3,7 +3,7 @@ import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { keyOf } from '../../api/resource.ts';
-import type { ReportProgress } from '../jobs.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { ImageSource, OpenImageSource } from './import-image.ts';
 import { openImportFile } from './import-file.ts';
@@ -18,7 +18,7 @@ import {
   type ImageType,
   type RemoteImage,
 } from './remote/simplestreams.ts';
-import type { ResolvePath } from '../host-paths.ts';
+import type { ResolvePath } from '../shared/host-paths.ts';
 
 export interface SourceDeps {
   readonly web: HttpClientDeps;

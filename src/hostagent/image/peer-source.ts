@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import type { Image } from '../../api/generated/image.ts';
 import { keyOf, type ObjectName } from '../../api/resource.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { ContentStream } from './fetch-content.ts';
 import type { ContentSource } from './image-store.ts';

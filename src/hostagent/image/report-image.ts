@@ -3,8 +3,8 @@ import { images as resource } from '../../api/generated/resources.ts';
 import { importingMemberOf } from '../../api/image/image-source.ts';
 import { withMemberStatusEntries } from '../../api/member-report.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { commitDraft, setAgentCondition, type AgentTools } from '../agent-tools.ts';
-import { reportMemberStatusEntry } from '../report-member-status-entry.ts';
+import { commitDraft, setAgentCondition, type AgentTools } from '../shared/agent-tools.ts';
+import { reportMemberStatusEntry } from '../shared/report-member-status-entry.ts';
 import type { StoredImage } from './image-store.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
 

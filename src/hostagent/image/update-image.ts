@@ -8,8 +8,8 @@ import { keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { commitDraft, setAgentCondition } from '../agent-tools.ts';
-import type { ReportProgress } from '../jobs.ts';
+import { commitDraft, setAgentCondition } from '../shared/agent-tools.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../api/generated/instance.ts';
 import { findStartBlocker } from '../../api/instance/start-blocker.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf } from '../shared/agent-tools.ts';
 import type { DeviceSpec, DeviceProblem, Attachment } from '../device/driver.ts';
 import type { InstanceStep } from './driver.ts';
 import type { PickTools, PickInformers } from './instance-tools.ts';
@@ -9,7 +9,7 @@ import type { InstanceReconcileState } from './reconcile-state.ts';
 import { type PlannedStep, killedMessage } from './plan.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { attachDevice, isProblem, type DeviceDrivers } from '../device/attach-device.ts';
-import { writeTemplates, type TemplateDeps } from '../image/template/write-templates.ts';
+import { writeTemplates, type TemplateDeps } from './start/write-templates.ts';
 import { prepareSeed, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { hasEndedByItself } from './plan-with-restarts.ts';
 import type { InstanceParts } from './spec/resolve-instance.ts';

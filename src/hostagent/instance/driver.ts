@@ -10,7 +10,7 @@ import type { LiveLimits } from '../../api/placement/live-move.ts';
 import type { CgroupSetting } from '../cgroup/cgroup-files.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../device/driver.ts';
 import type { Session, TerminalSize } from '../exec/session.ts';
-import type { ReportProgress } from '../jobs.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
 
 /** The interface of an instance backend. Drivers observe and act; `plan.ts` decides. */
 export interface InstanceDriver {

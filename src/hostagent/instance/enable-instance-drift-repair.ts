@@ -7,7 +7,7 @@ import { loadBaselines, saveBaselines } from '../drift/baseline-file.ts';
 import { readKernelFile } from '../exec/read-kernel-file.ts';
 import { expectLimits } from './expect-limits.ts';
 import type { ExpectationGroup, Baseline, HostExpectation } from '../drift/expectation.ts';
-import { type AttachedNic, expectNic } from '../network/expect-nic.ts';
+import { type AttachedNic, expectNic } from '../device/expect-nic.ts';
 import { unescapeMountField } from '../../base/read-mounts.ts';
 import type { InstanceRun } from './driver.ts';
 import type { PickTools } from './instance-tools.ts';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:fs';
 import { isAccessible } from '../../base/is-accessible.ts';
-import { type IdMap, parseIdMap } from '../id-map.ts';
+import { type IdMap, parseIdMap } from '../exec/id-map.ts';
 import { type CombinedInstanceLimits, readCombinedLimits } from '../cgroup/host-share.ts';
 
 /** The host facts and paths that the generated configuration needs. */

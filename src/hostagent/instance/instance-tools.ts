@@ -10,13 +10,13 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { EnforcedHostState } from '../drift/enforced-host-state.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { HealthMonitor } from './health/health-monitor.ts';
 import type { SecretAndConfigMapWatches } from './inputs/input-sources.ts';
 import type { InstanceDisks } from './disk/instance-disks.ts';
-import type { InstanceRecords } from './instance-records.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
 import type { ConnectionDrainer } from './drain/drains.ts';
 import type { LivenessProbes } from './liveness/liveness-probes.ts';
 

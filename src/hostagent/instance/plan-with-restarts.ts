@@ -12,7 +12,7 @@ import { mustStayStopped, isStopStateful } from '../../api/placement/evacuation.
 import type { Clock } from '../../base/clock.ts';
 import { statelessIfHostBound } from './backend/memory-ties.ts';
 import type { InstanceObservation, RuntimeSpec } from './driver.ts';
-import type { DiskRecord } from './instance-records.ts';
+import type { DiskRecord } from '../storage/instance-records.ts';
 import { planInstance, type DesiredInstance, type InstancePlan } from './plan.ts';
 import type { InstanceParts, InstanceResolution } from './spec/resolve-instance.ts';
 import type { LifecycleStatus } from './start/decide-lifecycle.ts';

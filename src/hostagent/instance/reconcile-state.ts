@@ -1,7 +1,7 @@
 import type { Instance, InstanceStatusLivenessFailure } from '../../api/generated/instance.ts';
 import type { InstanceObservation } from './driver.ts';
 import type { ResolvedInputs } from './inputs/resolve-inputs.ts';
-import type { DiskRecord } from './instance-records.ts';
+import type { DiskRecord } from '../storage/instance-records.ts';
 import type { InstancePlan } from './plan.ts';
 import type { InstanceResolution, InstanceReferenceLookup } from './spec/resolve-instance.ts';
 import type { LifecycleStatus } from './start/decide-lifecycle.ts';

@@ -2,8 +2,8 @@ import { isApiError } from '../../api/api-error.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances as resource } from '../../api/generated/resources.ts';
 import { findRunLease, isRunLeaseUnclaimed, runLeaseMs, type RunLease } from '../../api/healing/run-lease.ts';
-import { commitDraft, type AgentTools } from '../agent-tools.ts';
-import { hostNameOf } from '../instance/names.ts';
+import { commitDraft, type AgentTools } from '../shared/agent-tools.ts';
+import { hostNameOf } from '../shared/instance-names.ts';
 import type { LeaseWatchdog, LeaseWatchdogReport } from './guard.ts';
 
 export interface RunLeasesDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {

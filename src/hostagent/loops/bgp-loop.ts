@@ -5,8 +5,8 @@ import { bgpPasswordsSecret } from '../../api/network/bgp.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { debouncedKeys, mergeKeys } from '../../runtime/key-stream.ts';
 import { BgpAgent } from '../bgp/bgp-agent.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { listNetworkHosts } from '../instance/spec/network-ports.ts';
 import { queueOf } from './loop.ts';
 

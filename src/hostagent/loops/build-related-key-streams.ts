@@ -7,11 +7,11 @@ import { formatKey, keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
-import type { AgentTools } from '../agent-tools.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { listAffectedNetworks } from '../instance/spec/network-ports.ts';
-import { changeAffectsMember } from '../member-part-agent.ts';
-import { changeAffectsHost } from '../member/member-agent.ts';
+import { changeAffectsMember } from '../shared/member-part-agent.ts';
+import { changeAffectsHost } from '../agents/member-agent.ts';
 
 const quietMs = 50;
 

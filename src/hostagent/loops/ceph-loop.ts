@@ -6,8 +6,8 @@ import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';
 import { createCephAdminAgent } from '../ceph/admin-agent.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { queueOf } from './loop.ts';
 
 /** Two queue keys, so that a keeper that waits for unresponsive monitors does not block starting them. */

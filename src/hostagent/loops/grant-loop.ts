@@ -1,8 +1,8 @@
 import type { Cluster } from '../../api/generated/cluster.ts';
 import { relatedKeys } from '../../runtime/key-stream.ts';
 import { oldAndNewObjects } from '../../runtime/what-changed.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { queueOf } from './loop.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { degradedCondition, findCondition } from '../../api/conditions.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { mergeKeys } from '../../runtime/key-stream.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { HealthMonitor } from '../instance/health/health-monitor.ts';
-import { parseInstanceHostName } from '../instance/names.ts';
+import { parseInstanceHostName } from '../shared/instance-names.ts';
 import { createSpaceReader } from '../storage/space-reader.ts';
 import { queueOf } from './loop.ts';
 

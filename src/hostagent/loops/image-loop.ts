@@ -10,14 +10,14 @@ import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
-import { publishSnapshot } from '../image/publish-snapshot.ts';
+import { publishSnapshot } from '../snapshot/publish-snapshot.ts';
 import type { ImageTemplateStore } from '../image/template/image-template-store.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
-import { withCompression } from '../image/compress.ts';
-import type { Jobs } from '../jobs.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
+import { withCompression } from '../instance/disk/compress.ts';
+import type { Jobs } from '../shared/jobs.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
 import { queueOf } from './loop.ts';
 
 export function createImageLoop(

@@ -1,8 +1,8 @@
 import { createWorkQueue, type WorkQueue } from '../../runtime/work-queue.ts';
-import type { Reconcile } from '../agent-tools.ts';
+import type { Reconcile } from '../shared/agent-tools.ts';
 import type { SecretAndConfigMapWatches } from '../instance/inputs/input-sources.ts';
-import type { IncomingMoveJobs } from '../move/arrivals.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { IncomingMoveJobs } from '../shared/arrivals.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
 import type { Trash } from '../trash/trash.ts';
 
 export type LoopDeps = HostAgentDeps & {

@@ -1,9 +1,9 @@
 import { keyOf } from '../../api/resource.ts';
 import { ownKeys, mergeKeys, periodicKeys } from '../../runtime/key-stream.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import { createCopyAuditor } from '../standby/audit-copy.ts';
 import { createStandbyAgent } from '../standby/standby-agent.ts';
 import type { StandbyRecord } from '../standby/standby-records.ts';

@@ -1,9 +1,9 @@
 import { debouncedKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
-import { listStopOrders } from '../instance/stop-instances.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
+import { listStopOrders } from '../agents/instance/stop-instances.ts';
 import { writeStopOrders } from '../shutdown/stop-order-file.ts';
 import { queueOf } from './loop.ts';
 

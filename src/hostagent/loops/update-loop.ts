@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
-import type { AgentInformers } from '../informers.ts';
-import { createRecordStore } from '../record-store.ts';
+import type { AgentInformers } from '../shared/informers.ts';
+import { createRecordStore } from '../shared/record-store.ts';
 import { findRebootReason } from '../update/find-reboot-reason.ts';
 import { createPackageAndPowerControl } from '../update/host-system.ts';
 import { createUpdateAgent } from '../update/update-agent.ts';

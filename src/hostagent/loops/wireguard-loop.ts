@@ -8,9 +8,9 @@ import { describeError } from '../../base/describe-error.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { createChangePredicate, hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
-import { commitStatus } from '../agent-tools.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
+import { commitStatus } from '../shared/agent-tools.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import { renderWireGuard } from '../network/wireguard/render-wireguard.ts';
 import { queueOf } from './loop.ts';
 

@@ -14,12 +14,12 @@ import { keyOf } from '../../api/resource.ts';
 import { changedDnsZoneKeys } from '../../runtime/changed-dns-zone-keys.ts';
 import { debouncedKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
-import { commitDraft } from '../agent-tools.ts';
+import { commitDraft } from '../shared/agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
-import { changeAffectsMember, createMemberPartAgent } from '../member-part-agent.ts';
-import { createRecordStore } from '../record-store.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
+import { changeAffectsMember, createMemberPartAgent } from '../shared/member-part-agent.ts';
+import { createRecordStore } from '../shared/record-store.ts';
 import { buildPeersConfig, buildZoneFile } from '../zone/knot-config.ts';
 import { queueOf } from './loop.ts';
 

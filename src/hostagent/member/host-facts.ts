@@ -2,7 +2,7 @@ import { availableParallelism, hostname, machine, release, totalmem } from 'node
 import type { MemberStatus } from '../../api/generated/member.ts';
 import { listGpus, listUsbDevices } from '../device/hardware.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import type { Link } from '../network/list-links.ts';
+import type { Link } from '../system/list-links.ts';
 
 export type HostFacts = Pick<
   MemberStatus,

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { type KeyStream, relatedKeys } from '../../runtime/key-stream.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 
 /**
  * Whether this member is a witness, and may remove its pools, networks and services. An instance or a volume that was placed

@@ -4,10 +4,10 @@ import { isHandedOver, listIncomingVolumes } from '../../api/placement/move.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
-import { hostNameOf } from '../instance/names.ts';
+import { hostNameOf } from '../shared/instance-names.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
-import { volumeIdOf } from '../volume/volume-id.ts';
+import { volumeIdOf } from '../shared/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
 /** Whether no job is changing the stopped instance's volumes, and none can start. Runs on the source of a move. */

@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { isHealedSince, isHealedFromStandbySince } from '../../api/healing/run-lease.ts';
-import type { InstanceRecord } from '../instance/instance-records.ts';
+import type { InstanceRecord } from '../storage/instance-records.ts';
 
 /**
  * Decides what to do with a disk copy that a move or a failover has left on this member, for an instance that is placed

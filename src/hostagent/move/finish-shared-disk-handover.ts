@@ -3,13 +3,13 @@ import { expandWithExistingProfiles } from '../../api/instance/expand-instance.t
 import { isHandedOver } from '../../api/placement/move.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf } from '../shared/agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
-import type { DiskRecord, LiveMigratedDisks } from '../instance/instance-records.ts';
+import type { DiskRecord, LiveMigratedDisks } from '../storage/instance-records.ts';
 import type { PickTools } from '../instance/instance-tools.ts';
-import { hostNameOf, volumeName } from '../instance/names.ts';
+import { hostNameOf, volumeName } from '../shared/instance-names.ts';
 import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
-import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { claimVolume } from '../instance/disk/claim-volume.ts';
 import { hasVolumeArrived, isReleaseOverdue } from './joined-disks.ts';
 import { isStillPlacedHere } from './take-over-disk.ts';
 

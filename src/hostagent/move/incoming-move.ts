@@ -12,7 +12,7 @@ import {
 } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitStatus, uidOf } from '../agent-tools.ts';
+import { commitStatus, uidOf } from '../shared/agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import { rootSizeOf, requiredVmSpaceOf } from '../instance/disk/root-size.ts';
 import {
@@ -21,19 +21,19 @@ import {
   type FoundRecord,
   type InstanceRecord,
   type LiveMigratedDisks,
-} from '../instance/instance-records.ts';
+} from '../storage/instance-records.ts';
 import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
-import { hostNameOf, volumeName } from '../instance/names.ts';
+import { hostNameOf, volumeName } from '../shared/instance-names.ts';
 import { resolveInstance, type InstanceParts } from '../instance/spec/resolve-instance.ts';
 import { createReferenceLookup, type ReferenceLookupDeps } from '../instance/spec/create-reference-lookup.ts';
 import { listInstanceIds } from '../instance/strays/list-instance-ids.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
-import type { ReportProgress } from '../jobs.ts';
-import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { endTransfer, receiverTagOf } from '../transfer/volume-transfer.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
+import type { OpenRemoteSource } from '../instance/disk/remote-source.ts';
+import { endTransfer, receiverTagOf } from '../storage/transfer/volume-transfer.ts';
 import type { Trash } from '../trash/trash.ts';
-import type { VolumeCopies } from '../volume/volume-copies.ts';
-import type { CopyPass, IncomingMoveJobs } from './arrivals.ts';
+import type { VolumeCopies } from './volume-copies.ts';
+import type { CopyPass, IncomingMoveJobs } from '../shared/arrivals.ts';
 import { withLiveMigratedVolumes } from './joined-disks.ts';
 import { readMoveOffer } from './read-move-offer.ts';
 import {

@@ -2,7 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
-import type { InstanceRecord } from '../instance/instance-records.ts';
+import type { InstanceRecord } from '../storage/instance-records.ts';
 import type { InstanceReferenceLookup } from '../instance/spec/resolve-instance.ts';
 
 // How long the source may take to release its disks. A source that is alive does so within seconds.

@@ -13,10 +13,10 @@ import { readLiveLimits } from '../../api/placement/live-move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf } from '../shared/agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { PickTools } from '../instance/instance-tools.ts';
-import { hostNameOf, volumeName } from '../instance/names.ts';
+import { hostNameOf, volumeName } from '../shared/instance-names.ts';
 import {
   resolveInstance,
   type InstanceParts,
@@ -25,9 +25,9 @@ import {
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { createReferenceLookup } from '../instance/spec/create-reference-lookup.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
-import type { ReportProgress } from '../jobs.ts';
-import type { OpenLinkedClusterDisk } from '../transfer/remote-source.ts';
-import type { IncomingMoveJobs } from './arrivals.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
+import type { OpenLinkedClusterDisk } from '../instance/disk/remote-source.ts';
+import type { IncomingMoveJobs } from '../shared/arrivals.ts';
 import { evaluateLiveMoveOffer, type LiveMoveOffer } from './evaluate-live-move-offer.ts';
 import { deleteVmOfEarlierAttempt, receiveLive, type ReceiveLiveDeps } from './receive-live.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';

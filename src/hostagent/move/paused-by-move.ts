@@ -1,5 +1,5 @@
 import type { InstanceObservation } from '../instance/driver.ts';
-import type { FoundRecord } from '../instance/instance-records.ts';
+import type { FoundRecord } from '../storage/instance-records.ts';
 
 /**
  * Whether the VM may be paused by a live move, with a twin on the other member. Such a VM is killed, because a graceful

@@ -3,9 +3,9 @@ import { instances } from '../../api/generated/resources.ts';
 import { isHealedSince } from '../../api/healing/run-lease.ts';
 import { isHeldForHandover } from '../../api/placement/move.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { uidOf } from '../agent-tools.ts';
-import { toRecordedInstance, type DiskRecord } from '../instance/instance-records.ts';
-import { instanceHostName, volumeName } from '../instance/names.ts';
+import { uidOf } from '../shared/agent-tools.ts';
+import { toRecordedInstance, type DiskRecord } from '../storage/instance-records.ts';
+import { instanceHostName, volumeName } from '../shared/instance-names.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
 const cacheRecheckMs = 500;

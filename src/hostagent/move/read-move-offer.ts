@@ -2,8 +2,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
-import { type VolumeOffer, type VolumeSource, readOffer } from '../transfer/volume-transfer.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
+import { type VolumeOffer, type VolumeSource, readOffer } from '../storage/transfer/volume-transfer.ts';
 
 /** Leaves out the snapshots of a standby copy in progress, which the move abandons. They would be sent in full, or vanish meanwhile. */
 export async function readMoveOffer(

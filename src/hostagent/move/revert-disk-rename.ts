@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { uidOf } from '../agent-tools.ts';
-import { killForDiskReplacement } from '../instance/disk/restore-disk.ts';
+import { uidOf } from '../shared/agent-tools.ts';
+import { killForDiskReplacement } from '../erasure/restore-disk.ts';
 import type { PickTools, PickInformers } from '../instance/instance-tools.ts';
-import { hostNameOf, volumeName } from '../instance/names.ts';
+import { hostNameOf, volumeName } from '../shared/instance-names.ts';
 
 export type RevertRenameDeps = PickTools<'disks' | 'driver' | 'events' | 'records' | 'wake'> &
   PickInformers<'instances'>;

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import { commitStatus, uidOf } from '../agent-tools.ts';
+import { commitStatus, uidOf } from '../shared/agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { InstanceRecord } from '../instance/instance-records.ts';
+import type { InstanceRecord } from '../storage/instance-records.ts';
 import type { PickTools } from '../instance/instance-tools.ts';
-import { volumeName } from '../instance/names.ts';
-import { removeInstancePermanently, type RemoveDeps } from '../instance/remove-instance.ts';
+import { volumeName } from '../shared/instance-names.ts';
+import { removeInstancePermanently, type RemoveDeps } from '../erasure/remove-instance.ts';
 
 export type RemoveCopyDeps = RemoveDeps & PickTools<'clusterApi' | 'memberName'>;
 

@@ -5,7 +5,7 @@ import { findWireGuardPort } from '../../api/network/encryption.ts';
 import { hasTunnels, isOverlayBridge } from '../../api/network/network.ts';
 import { parentInterfaceOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
-import { gatewayHwaddr, networkInterfaceName, networkLabel } from './names.ts';
+import { gatewayHwaddr, networkInterfaceName, networkLabel } from '../shared/network-names.ts';
 import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
 import { listRawLines } from '../../api/instance/raw-lines.ts';
 

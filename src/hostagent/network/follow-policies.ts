@@ -18,7 +18,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../../runtime/what-changed.ts';
-import type { AgentInformers } from '../informers.ts';
+import type { AgentInformers } from '../shared/informers.ts';
 import type { NetworkDriver } from './driver.ts';
 import type { NicOwner } from './policies.ts';
 

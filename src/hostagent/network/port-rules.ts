@@ -1,6 +1,6 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkHost, RenderedText } from './driver.ts';
-import { digestChainPrefix, dropTable, toHex } from './nft-table.ts';
+import { digestChainPrefix, dropTable, toHex } from '../drift/nft-table.ts';
 
 export interface PortAddresses {
   readonly hwaddr: string;

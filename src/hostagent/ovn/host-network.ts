@@ -2,7 +2,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { type ExpectationGroup, expectReversePathFilter, expectSysctl } from '../drift/expectation.ts';
 import { enforcedNftTablesOf } from '../drift/enforced-nft-tables.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
+import { digestChainPrefix, dropTable } from '../drift/nft-table.ts';
 
 /** Returns shell lines that keep the host itself from sending or receiving on an interface. */
 export function hostIsolationLines(name: string): readonly string[] {

@@ -6,7 +6,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { expectAddress, expectLink, expectSysctl, expectUp } from '../drift/expectation.ts';
 import { enforcedHostStateOf } from '../drift/enforced-host-state.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import type { Link } from '../network/list-links.ts';
+import type { Link } from '../system/list-links.ts';
 import { runShellLines } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 

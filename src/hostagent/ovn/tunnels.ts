@@ -8,9 +8,9 @@ import {
   expectUp,
 } from '../drift/expectation.ts';
 import { HostError } from '../exec/host-error.ts';
-import { ipFamilies, filterByIpFamily, buildSetMatchRule } from '../network/nft-syntax.ts';
-import { loadRules } from '../network/nft-table.ts';
-import { listLinks, type Link } from '../network/list-links.ts';
+import { ipFamilies, filterByIpFamily, buildSetMatchRule } from '../system/nft-syntax.ts';
+import { loadRules } from '../drift/nft-table.ts';
+import { listLinks, type Link } from '../system/list-links.ts';
 import type { OvnTools } from './daemons.ts';
 import {
   buildChain,

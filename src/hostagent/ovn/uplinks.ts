@@ -2,8 +2,8 @@ import { physicalNetworkName } from '../../api/network/ovn.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { dropTable, loadRules } from '../network/nft-table.ts';
-import { listLinks, type Link } from '../network/list-links.ts';
+import { dropTable, loadRules } from '../drift/nft-table.ts';
+import { listLinks, type Link } from '../system/list-links.ts';
 import {
   buildChain,
   buildTable,

@@ -2,7 +2,7 @@
 import { findFailoverTarget, parseFailoverScope, startPermissionPath } from '../../api/link/failover.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { pause } from '../../runtime/backoff.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
 
 const limitMs = 45_000;
 const askEveryMs = 1_000;

@@ -8,11 +8,11 @@ import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { awaitWithAbortGracePeriod } from '../../runtime/await-with-abort-grace-period.ts';
-import { commitDraft, setAgentCondition } from '../agent-tools.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { AgentInformers } from '../informers.ts';
-import { hostNameOf } from '../instance/names.ts';
-import { announceShutdown } from '../lease/lease-agent.ts';
+import { commitDraft, setAgentCondition } from '../shared/agent-tools.ts';
+import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
+import type { AgentInformers } from '../shared/informers.ts';
+import { hostNameOf } from '../shared/instance-names.ts';
+import { announceShutdown } from '../agents/lease-agent.ts';
 import { awaitFailoverTargets } from './await-failover-targets.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
 

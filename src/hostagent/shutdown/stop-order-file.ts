@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isJsonObject } from '../../base/json-object.ts';
 import { replaceFile } from '../../base/replace-file.ts';
-import { defaultStopOrder, type StopOrder } from '../instance/stop-instances.ts';
+import { defaultStopOrder, type StopOrder } from '../agents/instance/stop-instances.ts';
 
 /** The boot priority and grace period of each instance, keyed by its name on this host. */
 export type StopOrders = ReadonlyMap<string, StopOrder>;

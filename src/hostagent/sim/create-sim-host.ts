@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { createImageStore } from '../image/image-store.ts';
-import { createSimInstanceDriver } from '../instance/sim/sim-instance-driver.ts';
+import { createSimInstanceDriver } from './sim-instance-driver.ts';
 import { createSimLeaseWatchdog } from '../lease/sim-guard.ts';
 import { renderBridge } from '../network/bridge/render-bridge.ts';
-import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
+import { createSimNetworkDriver } from './sim-network-driver.ts';
 import { migrateSimPools } from '../storage/sim/migrate-sim-pools.ts';
 import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
-import type { Host, HostDeps } from '../host.ts';
-import { createAgentDirectories } from '../host-agent-paths.ts';
+import type { Host, HostDeps } from '../host/host.ts';
+import { createAgentDirectories } from '../shared/host-agent-paths.ts';
 import { createSimVirtualAddress } from '../virtual-address/sim-virtual-address.ts';
 import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';

@@ -10,9 +10,9 @@ import { raceWithAbort } from '../../base/race-with-abort.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { uidOf, type AgentTools } from '../agent-tools.ts';
+import { uidOf, type AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 
 /** An "after" command that has to run. It is recorded before "before" starts, so that it survives a crash. */
 export interface PendingCommand {

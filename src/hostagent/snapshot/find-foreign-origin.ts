@@ -1,13 +1,13 @@
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
-import type { OpenLinkedClusterDisk, RemoteSource } from '../transfer/remote-source.ts';
-import type { CrossClusterSnapshotSource, VolumeSource } from '../transfer/volume-transfer.ts';
+import type { OpenLinkedClusterDisk, RemoteSource } from '../instance/disk/remote-source.ts';
+import type { CrossClusterSnapshotSource, VolumeSource } from '../storage/transfer/volume-transfer.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
-import type { VolumeRecord } from '../volume/volume-record.ts';
+import type { VolumeRecord } from '../storage/volume-record.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { SnapshotOriginDeps } from './find-snapshot-origin.ts';
 

@@ -1,11 +1,11 @@
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { DiskOrigin } from '../instance/disk/instance-disks.ts';
-import type { DiskRecord } from '../instance/instance-records.ts';
-import type { OpenRemoteSource } from '../transfer/remote-source.ts';
-import { locateSnapshot } from './locate-snapshot.ts';
+import type { DiskRecord } from '../storage/instance-records.ts';
+import type { OpenRemoteSource } from '../instance/disk/remote-source.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
 
 export interface SnapshotOriginDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
   readonly openRemoteSource: OpenRemoteSource;

@@ -6,11 +6,11 @@ import { expandWithExistingProfiles } from '../../api/instance/expand-instance.t
 import { formatKey, keyInNamespaceOf } from '../../api/resource.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import { findDefaultFreezeLimitMs } from '../instance/backend/freeze-limit.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import { parseInstanceHostName } from '../instance/names.ts';
+import { parseInstanceHostName } from '../shared/instance-names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';

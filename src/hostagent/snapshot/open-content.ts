@@ -4,18 +4,18 @@ import { images, instances } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../host/host.ts';
 import { buildMetadataTarball } from '../image/build-metadata-tarball.ts';
-import { publishSnapshot, type SnapshotContent } from '../image/publish-snapshot.ts';
+import { publishSnapshot, type SnapshotContent } from './publish-snapshot.ts';
 import { createImageTemplateStore } from '../image/template/image-template-store.ts';
-import type { InstanceRecord } from '../instance/instance-records.ts';
-import { createRecordStore } from '../record-store.ts';
+import type { InstanceRecord } from '../storage/instance-records.ts';
+import { createRecordStore } from '../shared/record-store.ts';
 import type { ArchiveMode } from '../storage/driver.ts';
-import { findVolumePool } from '../storage/find-volume-pool.ts';
+import { findVolumePool } from '../host/find-volume-pool.ts';
 import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
-import { readOffer } from '../transfer/volume-transfer.ts';
-import { locateSnapshot } from './locate-snapshot.ts';
+import { readOffer } from '../storage/transfer/volume-transfer.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
 
 /** Opens a local snapshot as the API serves it: as an image that can be imported anywhere. */
 export async function openSnapshotContent(

@@ -18,22 +18,22 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../shared/agent-tools.ts';
 import type { ImageStore } from '../image/image-store.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
 import type { DiskSpace } from '../storage/file-system-size-for-disk-file.ts';
 import type { Trash } from '../trash/trash.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
-import type { VolumeRecord } from '../volume/volume-record.ts';
+import type { VolumeRecord } from '../storage/volume-record.ts';
 import { refuseStateful } from './copy-with-memory.ts';
 import { findOriginOutsideNamespace, type ExternalOriginDeps } from './find-foreign-origin.ts';
 import { findOwner } from './freeze-writers.ts';
-import { locateSnapshot } from './locate-snapshot.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
 import type { SnapshotGroups } from './snapshot-groups.ts';
 import {
   describeSnapshotJob,

@@ -17,13 +17,13 @@ import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
 import { describeSnapshotSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { uidOf, type AgentTools } from '../agent-tools.ts';
+import { uidOf, type AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import { type VolumeWriters, noWriters } from '../storage/driver.ts';
 import { copyWithMemory } from './copy-with-memory.ts';
 import { type SnapshotGroupEntry, findOwner } from './freeze-writers.ts';
-import { locateSnapshot } from './locate-snapshot.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
 import {
   describeSnapshotJob,
   findPool,

@@ -2,12 +2,12 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { isHeldForHandover } from '../../api/placement/move.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { InstanceRecords } from '../instance/instance-records.ts';
-import { ownerOfVolume } from '../instance/names.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { InstanceRecords } from '../storage/instance-records.ts';
+import { ownerOfVolume } from '../shared/instance-names.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 import { isVolumeLockedByMove, type HeldVolumeDeps } from '../volume/is-volume-locked-by-move.ts';
-import type { VolumeRecord } from '../volume/volume-record.ts';
+import type { VolumeRecord } from '../storage/volume-record.ts';
 
 /** The dependencies for finding a snapshot's source disk. */
 export interface SourceDiskDeps extends HeldVolumeDeps {

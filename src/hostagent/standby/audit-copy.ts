@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { listCopiedDisks, locateStandbyCopy, type StandbySync } from '../../api/healing/standby.ts';
-import { commitStatus, type AgentTools } from '../agent-tools.ts';
+import { commitStatus, type AgentTools } from '../shared/agent-tools.ts';
 import { isHostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { ListingFreshness } from '../storage/driver.ts';
 import { nameStandbySlotVolume } from './name-standby-slot-volume.ts';
 import { describeDisk, idOfRecord, isRoundKept, type StandbyRecord } from './standby-records.ts';

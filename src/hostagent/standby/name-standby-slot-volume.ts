@@ -1,4 +1,4 @@
-import { volumeName } from '../instance/names.ts';
+import { volumeName } from '../shared/instance-names.ts';
 
 /** One disk in the standby copy of an instance. */
 export interface StandbyDisk {

@@ -1,7 +1,7 @@
 // A standby copy is the base of a move to its member, and the disk that a move leaves behind is the base of the way back.
 import type { Instance } from '../../api/generated/instance.ts';
-import { ownerOfVolume } from '../instance/names.ts';
-import type { RecordStore } from '../record-store.ts';
+import { ownerOfVolume } from '../shared/instance-names.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { StorageStep } from '../storage/driver.ts';
 import { type StandbyDisk, nameStandbySlotVolume } from './name-standby-slot-volume.ts';
 import { type StandbyRecord, idOfRecord } from './standby-records.ts';

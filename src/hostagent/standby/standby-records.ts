@@ -1,7 +1,7 @@
 import type { Capture } from '../../api/capture/consistency.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { CopiedDisk, StandbySync } from '../../api/healing/standby.ts';
-import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
+import { instanceHostName, storageVolumeName, volumeName } from '../shared/instance-names.ts';
 import type { StandbyDisk } from './name-standby-slot-volume.ts';
 
 /** This host's record of one disk of a standby copy. It is written before any of the disk's data. */

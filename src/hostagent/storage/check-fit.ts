@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { type DiskSpace, overSizeCondition } from '../../api/storage/disk-space.ts';
 import { mebibyte } from '../../base/sizes.ts';
-import { type AgentTools, setAgentCondition } from '../agent-tools.ts';
+import { type AgentTools, setAgentCondition } from '../shared/agent-tools.ts';
 
 export interface Fit {
   /** Set if the files leave no space: a size with which the disk can be written to. */

@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
-import type { ReportProgress } from '../jobs.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
 import type {
   CrossClusterSnapshotSource,
   ReceiveVolumeRequest,
   TransferCall,
-} from '../transfer/volume-transfer.ts';
+} from './transfer/volume-transfer.ts';
 import type { DiskSpace } from './file-system-size-for-disk-file.ts';
 import type { ChangeTrackedSnapshot } from './change-tracked-snapshot.ts';
 

@@ -1,6 +1,6 @@
 import { readOnce } from '../../base/read-once.ts';
-import { chooseIdRange, chooseLargeIdRange, minIdCount, idMapFromOwner, type IdMap } from '../id-map.ts';
-import type { RecordStore } from '../record-store.ts';
+import { chooseIdRange, chooseLargeIdRange, minIdCount, idMapFromOwner, type IdMap } from '../exec/id-map.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 
 export interface IdRangeRecord {
   readonly base: number;

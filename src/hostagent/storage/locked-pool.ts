@@ -1,7 +1,7 @@
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { explainClosedVolumes } from '../../base/encryption/explain-lock.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
-import type { HostEncryption } from '../member/host-encryption.ts';
+import type { HostEncryption } from '../system/host-encryption.ts';
 import type { PoolRef } from './driver.ts';
 import type { LocatedPool } from './locate-pool.ts';
 

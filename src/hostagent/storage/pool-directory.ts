@@ -1,6 +1,6 @@
 import { join, dirname } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
-import type { IdMap } from '../id-map.ts';
+import type { IdMap } from '../exec/id-map.ts';
 import type { PoolRef } from './driver.ts';
 import { poolMarkerFile, volumesDirectory, volumesOf, type PoolFiles } from './pool-files.ts';
 

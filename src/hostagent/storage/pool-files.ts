@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { CommandRunner } from '../exec/command.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { loadModule, type KernelModule, type ModuleState } from '../exec/load-module.ts';
-import { diskProgram } from './disk-program.ts';
+import { diskProgram } from '../exec/disk-program.ts';
 import type { PoolRef } from './driver.ts';
 
 /** Muster's files at a pool's location. */

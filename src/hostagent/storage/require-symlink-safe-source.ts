@@ -1,5 +1,5 @@
 import { isHostError } from '../exec/host-error.ts';
-import type { HostPathSymlinkGuard } from '../host-paths.ts';
+import type { HostPathSymlinkGuard } from '../shared/host-paths.ts';
 import type { LocatedPool } from './locate-pool.ts';
 import { volumesOf } from './pool-files.ts';
 import { classifyPoolSource } from './backing-store.ts';

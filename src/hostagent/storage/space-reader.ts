@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { diskProgram } from './disk-program.ts';
+import { diskProgram } from '../exec/disk-program.ts';
 import { findRawDevice } from './raw/raw-device.ts';
 
 /** Returns the usage by root file system path. Paths whose usage is unknown, or not available in time, are omitted. */

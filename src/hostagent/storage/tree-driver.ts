@@ -4,17 +4,17 @@ import { stallTimeoutMs } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { withUndoOnFailure } from '../exec/undo-stack.ts';
 import { streamCommandOutput } from '../exec/stream-command.ts';
-import type { ReportProgress } from '../jobs.ts';
-import { receiveCrossClusterSnapshot } from '../transfer/foreign-snapshot.ts';
-import { withProgress } from '../transfer/transfer-progress.ts';
-import { keepTreeAsBase } from '../transfer/tree-bases.ts';
+import type { ReportProgress } from '../shared/jobs.ts';
+import { receiveCrossClusterSnapshot } from './transfer/foreign-snapshot.ts';
+import { withProgress } from './transfer/transfer-progress.ts';
+import { keepTreeAsBase } from './transfer/tree-bases.ts';
 import { scanCopyRequirements } from './content/scan-copy-requirements.ts';
 import { flushStep } from './content/flush-step.ts';
 import { measureVolumeWithSnapshots } from './content/measure-tree.ts';
 import { replaceTree } from './content/replace-tree.ts';
 import { collectSubvolumes, buildListSubvolumesCommand, encodeSubvolumes } from './content/subvolumes.ts';
 import { trackCopyProgress } from './content/track-copy.ts';
-import { diskProgram } from './disk-program.ts';
+import { diskProgram } from '../exec/disk-program.ts';
 import {
   type PoolObservation,
   type PoolRef,

@@ -11,7 +11,7 @@ import { trimOldestSnapshotSettings } from '../../api/storage/snapshot-settings.
 import { trashFinalizer, neverExpires } from '../../api/storage/trash.ts';
 import type { ItemLinks } from '../../api/storage/volume-links.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
-import { uidOf } from '../agent-tools.ts';
+import { uidOf } from '../shared/agent-tools.ts';
 
 export type DiskOwner = Instance | StorageVolume;
 

@@ -4,13 +4,13 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { idCountProperty } from '../../api/storage/snapshot-content.ts';
 import { readTrashDiskName } from '../../api/storage/trash.ts';
 import { HostError } from '../exec/host-error.ts';
-import type { Host } from '../host.ts';
+import type { Host } from '../host/host.ts';
 import { buildMetadataTarball } from '../image/build-metadata-tarball.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { createRecordStore } from '../record-store.ts';
+import { createRecordStore } from '../shared/record-store.ts';
 import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
-import { readOffer } from '../transfer/volume-transfer.ts';
+import { readOffer } from '../storage/transfer/volume-transfer.ts';
 
 /**
  * The temporary snapshot through which the disk is read, because drivers pack only snapshots. The name has no hash, so

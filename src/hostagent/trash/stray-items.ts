@@ -8,11 +8,11 @@ import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { ownerOfVolume } from '../instance/names.ts';
+import { ownerOfVolume } from '../shared/instance-names.ts';
 import { evaluateStray } from '../instance/strays/evaluate-stray.ts';
-import type { RecordStore } from '../record-store.ts';
+import type { RecordStore } from '../shared/record-store.ts';
 import type { DiskOwner } from './build-item.ts';
 import { createItem } from './create-item.ts';
 

@@ -1,7 +1,7 @@
 import type { InstanceStatusSwap } from '../../api/generated/instance.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import type { ItemLinks } from '../../api/storage/volume-links.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { DiskOwner } from './build-item.ts';
 import { renameFromTrash } from './open-content.ts';

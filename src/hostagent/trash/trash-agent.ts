@@ -9,7 +9,7 @@ import { nowLowerBound } from '../../base/clock.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, commitStatus, setAgentCondition, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, commitStatus, setAgentCondition, type AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { isUnusedByOtherMembers } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';

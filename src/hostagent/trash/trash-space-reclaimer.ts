@@ -11,9 +11,9 @@ import {
 import { readTrashDiskName } from '../../api/storage/trash.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
-import { type AgentTools, uidOf } from '../agent-tools.ts';
+import { type AgentTools, uidOf } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { namespaceOfVolume } from '../instance/names.ts';
+import { namespaceOfVolume } from '../shared/instance-names.ts';
 import type { PoolUsage } from '../storage/driver.ts';
 import { type SpaceNeed, computeTrashBytesToFree, availableBytesOfPool } from '../storage/shortage.ts';
 

@@ -20,10 +20,10 @@ import {
 import type { ItemLinks } from '../../api/storage/volume-links.ts';
 import { nowUpperBound } from '../../base/clock.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { uidOf, type AgentTools } from '../agent-tools.ts';
+import { uidOf, type AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { ownerOfVolume, volumeName } from '../instance/names.ts';
-import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
+import { ownerOfVolume, volumeName } from '../shared/instance-names.ts';
+import { locateSnapshot } from '../storage/locate-snapshot.ts';
 import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
 import { createItem, findItemOfDisk } from './create-item.ts';
 import type { StrayItems } from './stray-items.ts';

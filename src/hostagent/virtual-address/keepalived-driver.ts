@@ -6,7 +6,7 @@ import { replaceFile } from '../../base/replace-file.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findService, stopService } from '../exec/service.ts';
-import type { Link } from '../network/list-links.ts';
+import type { Link } from '../system/list-links.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 import { keepalivedFiles, renderKeepalived } from './keepalived-config.ts';
 

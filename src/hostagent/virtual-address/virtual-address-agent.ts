@@ -6,7 +6,7 @@ import { members as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from '../shared/agent-tools.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 
 export interface VirtualAddressAgentDeps extends AgentTools {

@@ -1,7 +1,7 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { moveIncludesVolume, type Move } from '../../api/placement/move.ts';
-import type { VolumeRecord } from './volume-record.ts';
+import type { VolumeRecord } from '../storage/volume-record.ts';
 
 /**
  * Decides what to do with the local files of a volume that is assigned elsewhere. `unknown` means that no move explains them,

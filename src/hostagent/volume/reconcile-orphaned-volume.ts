@@ -1,11 +1,11 @@
 import { parseKey } from '../../api/resource.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { ownerOfVolume } from '../instance/names.ts';
+import { ownerOfVolume } from '../shared/instance-names.ts';
 import { isUnusedByOtherMembers } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
-import { keyOfVolumeId } from './volume-id.ts';
+import { keyOfVolumeId } from '../shared/volume-id.ts';
 
 /** An orphan: a volume without an object, in a shared pool that this member manages. */
 export interface OrphanedVolume {

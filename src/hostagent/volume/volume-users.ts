@@ -1,7 +1,7 @@
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandInstance } from '../../api/instance/expand-instance.ts';
-import type { AgentTools } from '../agent-tools.ts';
+import type { AgentTools } from '../shared/agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 
 /** Returns the instances that run with a volume, by their names on this host. `path` is the location of its files. */

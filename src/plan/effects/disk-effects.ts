@@ -1,8 +1,8 @@
 import type { Effect } from '../../api/plan.ts';
 import { readDiskRequests } from '../../api/storage/disk-requests.ts';
-import { findImageUpdate } from '../../hostagent/instance/disk/follow-image.ts';
-import { findRebuildObstacle, isRebuildDue } from '../../hostagent/instance/disk/rebuild-disk.ts';
-import { findPendingRestore } from '../../hostagent/instance/disk/restore-disk.ts';
+import { findImageUpdate } from '../../hostagent/erasure/follow-image.ts';
+import { findRebuildObstacle, isRebuildDue } from '../../hostagent/erasure/rebuild-disk.ts';
+import { findPendingRestore } from '../../hostagent/erasure/restore-disk.ts';
 import { findHostProblem, type HostInstanceView } from './host-instance-view.ts';
 
 interface DiskRequest {

@@ -36,7 +36,7 @@ import type { Clock } from '../../base/clock.ts';
 import { listVolumesCopiedOnMove, listLocalVolumes } from '../../controllers/views/carried-volumes.ts';
 import { gatherHealingInputs } from '../../controllers/views/failure-view.ts';
 import type { ClusterView } from '../../controllers/views/cluster-view.ts';
-import { uidOf } from '../../hostagent/agent-tools.ts';
+import { uidOf } from '../../hostagent/shared/agent-tools.ts';
 import { predictCopy } from '../../operations/plan-copy.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { wantsHealing } from '../../reconcilers/healing/healable.ts';

@@ -2,7 +2,7 @@ import { nameCapture } from '../../../src/api/capture/build-capture.ts';
 import { readSnapshotGroup } from '../../../src/api/capture/with-volumes.ts';
 import { instances, snapshots } from '../../../src/api/generated/resources.ts';
 import { listCopiedDisks, nameStandbySync } from '../../../src/api/healing/standby.ts';
-import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
+import { locateSnapshot } from '../../../src/hostagent/storage/locate-snapshot.ts';
 import { nameSnapshot } from '../../../src/hostagent/storage/content/tree-entries.ts';
 import type { Observer } from '../record/observer.ts';
 import { type Span } from '../record/recording.ts';

@@ -13,7 +13,7 @@ import {
 import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { describeHub, type LabMember, type LabSpec } from '../../../scripts/lab/spec.ts';
 import { removeCgroup } from '../../../src/hostagent/cgroup/cgroup-places.ts';
-import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
+import { buildHostAgentPaths } from '../../../src/hostagent/shared/host-agent-paths.ts';
 import { leaseDirectoryOf } from '../../../src/hostagent/lease/lease-directory.ts';
 import { recordShutdown } from '../../../src/hostagent/shutdown/host-boot.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -2,7 +2,7 @@
 import path from 'node:path';
 
 import type { LabMember } from '../../../scripts/lab/spec.ts';
-import { buildHostAgentPaths } from '../../../src/hostagent/host-agent-paths.ts';
+import { buildHostAgentPaths } from '../../../src/hostagent/shared/host-agent-paths.ts';
 import { createMemberDisks } from '../../proof/cluster/member-disks.ts';
 
 // The file is sparse. Each disk and snapshot takes some hundred inodes, for the links to BusyBox.

@@ -3,7 +3,7 @@ import path from 'node:path';
 
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
-import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
+import { volumeIdOf } from '../../../src/hostagent/shared/volume-id.ts';
 import { grantedPath } from '../scene.ts';
 import type { Guest, Mount } from '../world.ts';
 import type { Machine } from './machine.ts';

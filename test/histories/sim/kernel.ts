@@ -3,12 +3,12 @@ import path from 'node:path';
 
 import { systemClock, type Clock } from '../../../src/base/clock.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
-import type { Host, HostDeps } from '../../../src/hostagent/host.ts';
+import type { Host, HostDeps } from '../../../src/hostagent/host/host.ts';
 import type { InstanceDriver, RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import {
   createSimInstanceDriver,
   simulatedDhcpAddressOf,
-} from '../../../src/hostagent/instance/sim/sim-instance-driver.ts';
+} from '../../../src/hostagent/sim/sim-instance-driver.ts';
 import { createSimLeaseWatchdog } from '../../../src/hostagent/lease/sim-guard.ts';
 import type { NetworkDriver } from '../../../src/hostagent/network/driver.ts';
 import type { NetworkPolicies } from '../../../src/hostagent/network/policies.ts';

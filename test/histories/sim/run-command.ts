@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { HostError } from '../../../src/hostagent/exec/host-error.ts';
-import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
+import { diskProgram } from '../../../src/hostagent/exec/disk-program.ts';
 import { unpackFiles } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 
 /** Answers the few commands that a member runs outside its drivers: for its addresses, a path, and the contents of an image. */

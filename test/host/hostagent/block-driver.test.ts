@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { nameTemporaryDisk, nameReplacementDisk } from '../../../src/hostagent/storage/mounted/disk-names.ts';
 import { describeBlockDriver } from '../../support/contracts/block-driver-contract.ts';

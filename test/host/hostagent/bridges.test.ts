@@ -3,7 +3,7 @@ import type { Network } from '../../../src/api/generated/network.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { networkInterfaceName } from '../../../src/hostagent/network/names.ts';
+import { networkInterfaceName } from '../../../src/hostagent/shared/network-names.ts';
 import { buildTunnelGuard } from '../../../src/hostagent/ovn/tunnels.ts';
 import { buildNetwork } from '../../support/build-objects.ts';
 import { describeJoinedBridge } from '../../support/contracts/joined-bridge-contract.ts';

@@ -17,7 +17,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { mkfsBtrfs } from '../../../src/base/mkfs-btrfs.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import { canUseDirectIo } from '../../../src/hostagent/instance/qemu/can-use-direct-io.ts';
 import { createBtrfsDisks } from '../../../src/hostagent/storage/btrfs/btrfs-disks.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { StorageStep, VolumeOrigin } from '../../../src/hostagent/storage/driver.ts';
 import { createTestHost } from '../../support/host/test-host.ts';
 

@@ -9,7 +9,7 @@ import { formatRsyncQuery, readRsyncQuery } from '../../../src/api/instance/inco
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import { settleSeconds } from '../../../src/hostagent/storage/content/file-times.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';

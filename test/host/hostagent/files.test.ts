@@ -15,7 +15,7 @@ import { buffer } from 'node:stream/consumers';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import { parseFileEntry } from '../../../src/hostagent/instance/backend/file-work.ts';
 import type { FileOperation } from '../../../src/hostagent/instance/driver.ts';
 import { createTestHost, eventually, type TestHost } from '../../support/host/test-host.ts';

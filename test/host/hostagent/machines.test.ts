@@ -10,10 +10,10 @@ import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
 import type { RuntimeSpec, LiveMigrationSource } from '../../../src/hostagent/instance/driver.ts';
-import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
+import { createInstanceRecords } from '../../../src/hostagent/storage/instance-records.ts';
 import { connectSocketInDirectory } from '../../../src/hostagent/instance/qemu/connect-socket-in-directory.ts';
 import { firmware } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
-import { stopInstances } from '../../../src/hostagent/instance/stop-instances.ts';
+import { stopInstances } from '../../../src/hostagent/agents/instance/stop-instances.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
 import { elapse } from '../../support/elapse.ts';
 import {

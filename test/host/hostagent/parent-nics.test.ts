@@ -4,7 +4,7 @@ import type { Network } from '../../../src/api/generated/network.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import {
   buildNic,
   buildNetwork,

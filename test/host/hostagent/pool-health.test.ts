@@ -5,7 +5,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { mkfsBtrfs } from '../../../src/base/mkfs-btrfs.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { type CommandBroker, createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import {
   type PowerCutWorld,
   cutFile,

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { readLiveLimits } from '../../../src/api/placement/live-move.ts';
 import type { LiveMigrationSource } from '../../../src/hostagent/instance/driver.ts';
 import { readDiskBytes } from '../../../src/hostagent/instance/qemu/change-machine.ts';
-import { diskProgram } from '../../../src/hostagent/storage/disk-program.ts';
+import { diskProgram } from '../../../src/hostagent/exec/disk-program.ts';
 import { exposeRawDevice, unlinkRawDevice } from '../../../src/hostagent/storage/raw/raw-device.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 import {

@@ -5,10 +5,14 @@ import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { DiskStreams } from '../../../src/hostagent/storage/mounted/disk-streams.ts';
-import { parseCall, readOffer, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import {
+  parseCall,
+  readOffer,
+  type VolumeSource,
+} from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { findDiskOf, useDisk } from '../../support/contracts/raw-disk-contract.ts';
 import { received, sent, sourceOf } from '../../support/contracts/transfer-contract.ts';
 import { createLoopDriver } from '../../support/host/loop-driver.ts';

@@ -21,7 +21,7 @@ import { runWithStreamedInput, streamCommandOutput } from '../../../src/hostagen
 import {
   buildReceiveBlocksCommand,
   buildSendBlocksCommand,
-} from '../../../src/hostagent/transfer/sync-blocks.ts';
+} from '../../../src/hostagent/storage/transfer/sync-blocks.ts';
 
 const blockBytes = 65_536;
 const recordBytes = 64;

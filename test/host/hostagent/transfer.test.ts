@@ -17,9 +17,9 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
-import { readOffer, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { readOffer, type VolumeSource } from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { describeIncremental } from '../../support/contracts/incremental-contract.ts';
 import {
   describeTransfer,

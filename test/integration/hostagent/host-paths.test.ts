@@ -19,14 +19,17 @@ import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHostPathSymlinkGuard, type HostPathSymlinkGuard } from '../../../src/hostagent/host-paths.ts';
+import {
+  createHostPathSymlinkGuard,
+  type HostPathSymlinkGuard,
+} from '../../../src/hostagent/shared/host-paths.ts';
 import { openImportFile } from '../../../src/hostagent/image/import-file.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 
 const refusal = /it leads through a link that an instance may have made/;
 
-describe('hostagent/host-paths', () => {
+describe('hostagent/shared/host-paths', () => {
   let commands: ReturnType<typeof createCommandBroker>;
   let root = '';
   let paths: HostPathSymlinkGuard;

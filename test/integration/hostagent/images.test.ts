@@ -30,7 +30,7 @@ import { createImageAgent } from '../../../src/hostagent/image/image-agent.ts';
 import type { FetchContent } from '../../../src/hostagent/image/peer-source.ts';
 import { createSourceOpener } from '../../../src/hostagent/image/open-source.ts';
 import { createUploads } from '../../../src/hostagent/image/uploads.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { elapse } from '../../support/elapse.ts';

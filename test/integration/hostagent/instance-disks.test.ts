@@ -3,10 +3,14 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
-import { instanceHostName, storageVolumeName, volumeName } from '../../../src/hostagent/instance/names.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createInstanceDisks } from '../../../src/hostagent/agents/instance/create-instance-disks.ts';
+import {
+  instanceHostName,
+  storageVolumeName,
+  volumeName,
+} from '../../../src/hostagent/shared/instance-names.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';

@@ -7,16 +7,16 @@ import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createInstanceDisks } from '../../../src/hostagent/agents/instance/create-instance-disks.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import { fetchCopy } from '../../../src/hostagent/standby/fetch-copy.ts';
 import type { StandbyRecord } from '../../../src/hostagent/standby/standby-records.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
-import { restoreVolume } from '../../../src/hostagent/volume/restore-volume.ts';
-import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
-import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
+import { restoreVolume } from '../../../src/hostagent/agents/volume/restore-volume.ts';
+import { volumeIdOf } from '../../../src/hostagent/shared/volume-id.ts';
+import type { VolumeRecord } from '../../../src/hostagent/storage/volume-record.ts';
 import {
   buildCondition,
   buildInstance,

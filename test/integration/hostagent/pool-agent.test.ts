@@ -16,7 +16,7 @@ import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import { members, storagePools } from '../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import { createBtrfsDriver } from '../../../src/hostagent/storage/btrfs/btrfs-driver.ts';
 import { createCephfsDriver } from '../../../src/hostagent/storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.ts';

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
-import { prepareDisk, type PrepareDiskDeps } from '../../../src/hostagent/instance/disk/prepare-disk.ts';
-import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
-import { volumeName } from '../../../src/hostagent/instance/names.ts';
+import { createInstanceDisks } from '../../../src/hostagent/agents/instance/create-instance-disks.ts';
+import { prepareDisk, type PrepareDiskDeps } from '../../../src/hostagent/agents/instance/prepare-disk.ts';
+import { createInstanceRecords } from '../../../src/hostagent/storage/instance-records.ts';
+import { volumeName } from '../../../src/hostagent/shared/instance-names.ts';
 import type { InstanceParts } from '../../../src/hostagent/instance/spec/resolve-instance.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
@@ -25,7 +25,7 @@ const snapshot = {
   status: { takenAt: '2026-01-01T00:00:00Z' },
 };
 
-describe('hostagent/instance/disk/prepare-disk: a spec that changes while its disk job is running', () => {
+describe('hostagent/agents/instance/prepare-disk: a spec that changes while its disk job is running', () => {
   let directory = '';
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'muster-prepare-'));

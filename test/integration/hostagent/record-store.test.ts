@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { createInstanceRecords } from '../../../src/hostagent/instance/instance-records.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createInstanceRecords } from '../../../src/hostagent/storage/instance-records.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import {
   createIdRangeAllocator,
   type IdRangeRecord,
 } from '../../../src/hostagent/storage/id-range-allocator.ts';
 
-describe('hostagent/record-store, on a real directory', () => {
+describe('hostagent/shared/record-store, on a real directory', () => {
   let directory = '';
   const at = (name: string): string => join(directory, name);
 

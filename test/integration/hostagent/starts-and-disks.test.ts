@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
+import { createInstanceDisks } from '../../../src/hostagent/agents/instance/create-instance-disks.ts';
 import type { InstanceReconcileState } from '../../../src/hostagent/instance/reconcile-state.ts';
 import { applyPlan, type ApplyPlanDeps } from '../../../src/hostagent/instance/apply-plan.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
+import { locateSnapshot } from '../../../src/hostagent/storage/locate-snapshot.ts';
 import {
   createSnapshotAgent,
   type SnapshotAgentDeps,
@@ -18,8 +18,11 @@ import {
 import { SnapshotGroups } from '../../../src/hostagent/snapshot/snapshot-groups.ts';
 import type { StorageDriver, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
-import { restoreVolume, type RestoreVolumeDeps } from '../../../src/hostagent/volume/restore-volume.ts';
-import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
+import {
+  restoreVolume,
+  type RestoreVolumeDeps,
+} from '../../../src/hostagent/agents/volume/restore-volume.ts';
+import { volumeIdOf } from '../../../src/hostagent/shared/volume-id.ts';
 import {
   buildCondition,
   buildInstance,

@@ -7,20 +7,20 @@ import { toMovingVolume } from '../../../src/api/placement/move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { packTexts } from '../../../src/base/tar/plain-files.ts';
-import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
-import { createJobs } from '../../../src/hostagent/jobs.ts';
-import { createRecordStore } from '../../../src/hostagent/record-store.ts';
+import { createInstanceDisks } from '../../../src/hostagent/agents/instance/create-instance-disks.ts';
+import { createJobs } from '../../../src/hostagent/shared/jobs.ts';
+import { createRecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { StrayVolumes } from '../../../src/hostagent/volume/stray-volumes.ts';
-import { VolumeCopies } from '../../../src/hostagent/volume/volume-copies.ts';
-import { volumeIdOf } from '../../../src/hostagent/volume/volume-id.ts';
-import type { VolumeRecord } from '../../../src/hostagent/volume/volume-record.ts';
+import { VolumeCopies } from '../../../src/hostagent/move/volume-copies.ts';
+import { volumeIdOf } from '../../../src/hostagent/shared/volume-id.ts';
+import type { VolumeRecord } from '../../../src/hostagent/storage/volume-record.ts';
 import { buildInstance, buildVolume, neverAborted as signal } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { noTrash } from '../../support/no-trash.ts';
 
-describe('hostagent/volume/volume-copies', () => {
+describe('hostagent/move/volume-copies', () => {
   it('lets no move overwrite the volume of a stray (orphaned) instance', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-copies-'));
     // It was healed away from b with web, and another instance brings it back.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { clearDataDir, findForeignEntry } from '../../../src/daemon/data-dir-entries.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
-import { createAgentDirectories } from '../../../src/hostagent/host-agent-paths.ts';
+import { createAgentDirectories } from '../../../src/hostagent/shared/host-agent-paths.ts';
 
 describe('membership/files/data-dir: data that the host agent has created', () => {
   const held: { root?: string } = {};

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { readSeed } from '../../../scripts/test/seed.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { InstanceDriver } from '../../../src/hostagent/instance/driver.ts';
-import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessions.ts';
+import { createSimSessions } from '../../../src/hostagent/sim/sim-sessions.ts';
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { InstanceDriver } from '../../../src/hostagent/instance/driver.ts';
-import { createSimSessions } from '../../../src/hostagent/instance/sim/sim-sessions.ts';
+import { createSimSessions } from '../../../src/hostagent/sim/sim-sessions.ts';
 import { createInstanceSubresources } from '../../../src/subresources/instance-subresources.ts';
 import { replayBufferBytes } from '../../../src/subresources/detachable-shell.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';

@@ -1,5 +1,5 @@
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
-import { toSnapshotCall } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { toSnapshotCall } from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { useCephHosts } from '../../support/ceph/ceph-hosts.ts';
 import { describeKilledSteps } from '../../support/contracts/killed-steps-contract.ts';
 

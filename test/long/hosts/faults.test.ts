@@ -8,7 +8,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { images, instances, networks, storagePools } from '../../../src/api/generated/resources.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import type { Reconcilable } from '../../../src/hostagent/agent-tools.ts';
+import type { Reconcilable } from '../../../src/hostagent/shared/agent-tools.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { fillDisk, freeDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { eventually } from '../../support/eventually.ts';

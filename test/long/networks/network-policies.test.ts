@@ -5,7 +5,7 @@ import type { Network } from '../../../src/api/generated/network.ts';
 import { instances, networkACLs, networkForwards, networks } from '../../../src/api/generated/resources.ts';
 import type { Condition, KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import { networkInterfaceName } from '../../../src/hostagent/network/names.ts';
+import { networkInterfaceName } from '../../../src/hostagent/shared/network-names.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';

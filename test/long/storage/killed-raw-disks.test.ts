@@ -5,7 +5,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import { findRawDevice } from '../../../src/hostagent/storage/raw/raw-device.ts';
 import { useDisk } from '../../support/contracts/raw-disk-contract.ts';

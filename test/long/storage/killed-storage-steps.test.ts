@@ -2,7 +2,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import { describeKilledSteps } from '../../support/contracts/killed-steps-contract.ts';
 import { createLoopDriver } from '../../support/host/loop-driver.ts';
 import { createTestHost, type TestHost } from '../../support/host/test-host.ts';

@@ -3,7 +3,7 @@ import { instances, members } from '../../../src/api/generated/resources.ts';
 import { isHeldForHandover } from '../../../src/api/placement/move.ts';
 import { findStartObstacle } from '../../../src/hostagent/instance/start/start-obstacle.ts';
 import type { LeaseWatchdog } from '../../../src/hostagent/lease/guard.ts';
-import { announceShutdown } from '../../../src/hostagent/lease/lease-agent.ts';
+import { announceShutdown } from '../../../src/hostagent/agents/lease-agent.ts';
 import { renewLeases } from '../../../src/hostagent/lease/run-leases.ts';
 import { createSimLeaseWatchdog } from '../../../src/hostagent/lease/sim-guard.ts';
 import { buildCondition, neverAborted } from '../../support/build-objects.ts';

@@ -5,7 +5,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import type { PoolRef, PoolSettings, StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { PowerCutWorld } from '../contracts/power-cut-contract.ts';
 import { killClients } from '../contracts/power-cut-contract.ts';

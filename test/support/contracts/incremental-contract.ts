@@ -6,7 +6,7 @@ import {
   readOffer,
   type ReceiveVolumeRequest,
   type VolumeSource,
-} from '../../../src/hostagent/transfer/volume-transfer.ts';
+} from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { createRandom } from '../../proof/random.ts';
 import { openDiskBackups } from './disk-backups.ts';
 import { describeScript, drawEdits, fillScript } from './random-edits.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SnapshotRef, StorageStep, VolumeOrigin } from '../../../src/hostagent/storage/driver.ts';
-import { readOffer, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import { readOffer, type VolumeSource } from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import type { Cut, Started } from './cut-commands.ts';
 import { KilledMember, type KilledWorld, type Task } from './killed-member.ts';
 

@@ -14,7 +14,7 @@ import {
   type ReceiveVolumeRequest,
   type VolumeOffer,
   type VolumeSource,
-} from '../../../src/hostagent/transfer/volume-transfer.ts';
+} from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { runInVolume, type TransferEnd } from './transfer-contract.ts';
 
 const signal = new AbortController().signal;

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isHostError } from '../../../src/hostagent/exec/host-error.ts';
-import { idCountFromOwnerGid } from '../../../src/hostagent/id-map.ts';
+import { idCountFromOwnerGid } from '../../../src/hostagent/exec/id-map.ts';
 import { asContainerRoot } from '../../../src/hostagent/storage/content/as-container-root.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import {
@@ -11,7 +11,7 @@ import {
   endTransfer,
   readOffer,
   type VolumeSource,
-} from '../../../src/hostagent/transfer/volume-transfer.ts';
+} from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import type { StorageWorld } from './storage-driver-contract.ts';
 
 export type TransferEnd = Omit<StorageWorld, 'image'>;

@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { StorageStep, VolumeOrigin, VolumeSpec } from '../../../src/hostagent/storage/driver.ts';
-import { toSnapshotCall, type VolumeSource } from '../../../src/hostagent/transfer/volume-transfer.ts';
+import {
+  toSnapshotCall,
+  type VolumeSource,
+} from '../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import {
   received,
   runInVolume,

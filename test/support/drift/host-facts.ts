@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import { findProcessesIn, findProcessesOf } from '../../../scripts/lab/processes.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
-import type { Link } from '../../../src/hostagent/network/list-links.ts';
+import type { Link } from '../../../src/hostagent/system/list-links.ts';
 import type { TestCluster } from '../cluster.ts';
 
 /** Each fact, with the commands that each make it untrue. */

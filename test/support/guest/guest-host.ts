@@ -7,7 +7,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { createHost, type Host } from '../../../src/hostagent/host.ts';
+import { createHost, type Host } from '../../../src/hostagent/host/host.ts';
 import type { VolumeImage } from '../../../src/hostagent/storage/driver.ts';
 
 /** Of 4 GiB each. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { PoolRef, PoolSettings } from '../../../src/hostagent/storage/driver.ts';
 import { createNfsDevices } from '../../../src/hostagent/storage/nfs/nfs-devices.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';

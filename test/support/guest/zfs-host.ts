@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
-import type { Host } from '../../../src/hostagent/host.ts';
+import type { Host } from '../../../src/hostagent/host/host.ts';
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
 import type { GuestHost } from './guest-host.ts';
 

@@ -10,7 +10,7 @@ import { systemClock } from '../../../src/base/clock.ts';
 import { createLogger } from '../../../src/base/logger.ts';
 import { runHostAgent } from '../../../src/hostagent/agent.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createInformer } from '../../../src/runtime/create-informer.ts';
 import { MemoryClusterApi } from '../controllers/memory-cluster-api.ts';

@@ -4,7 +4,7 @@ import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import type { NicSpec } from '../../../src/hostagent/device/driver.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { planInstance, type DesiredInstance } from '../../../src/hostagent/instance/plan.ts';
 import { QmpMonitor } from '../../../src/hostagent/instance/qemu/monitor.ts';

@@ -11,7 +11,7 @@ import { findDeviceNodes } from '../../../src/hostagent/device/find-device-nodes
 import { createNodeDriver } from '../../../src/hostagent/device/node.ts';
 import { createTpmDriver, resolveTpm } from '../../../src/hostagent/device/tpm.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
 import type { InstanceStep } from '../../../src/hostagent/instance/driver.ts';
 import { eventually } from '../eventually.ts';

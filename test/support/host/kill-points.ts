@@ -1,4 +1,4 @@
-import type { Host } from '../../../src/hostagent/host.ts';
+import type { Host } from '../../../src/hostagent/host/host.ts';
 import type { StorageDriver } from '../../../src/hostagent/storage/driver.ts';
 
 /** A step of one of the host's drivers, and on which side of it the process ends: `before createVolume`. */

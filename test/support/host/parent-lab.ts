@@ -9,7 +9,7 @@ import { createNicDriver } from '../../../src/hostagent/device/nic-driver.ts';
 import { isProblem } from '../../../src/hostagent/device/attach-device.ts';
 import type { ResolvedNic } from '../../../src/hostagent/device/driver.ts';
 import { resolveNic } from '../../../src/hostagent/device/nic.ts';
-import type { Host } from '../../../src/hostagent/host.ts';
+import type { Host } from '../../../src/hostagent/host/host.ts';
 import type { VolumeImage } from '../../../src/hostagent/storage/driver.ts';
 import { buildNetworkSpec } from '../../../src/hostagent/network/build-network-spec.ts';
 import { planNicDhcpAndRules, planNetwork } from '../../../src/hostagent/network/plan.ts';

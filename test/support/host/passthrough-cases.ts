@@ -7,7 +7,7 @@ import { createLogger } from '../../../src/base/logger.ts';
 import { findDeviceNodes } from '../../../src/hostagent/device/find-device-nodes.ts';
 import { resolveNode } from '../../../src/hostagent/device/node.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { createHost } from '../../../src/hostagent/host.ts';
+import { createHost } from '../../../src/hostagent/host/host.ts';
 import type { RuntimeSpec } from '../../../src/hostagent/instance/driver.ts';
 import { QmpMonitor } from '../../../src/hostagent/instance/qemu/monitor.ts';
 import { eventually } from '../eventually.ts';

@@ -5,7 +5,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, networks, profiles, storagePools } from '../../../src/api/generated/resources.ts';
 import { musterApiVersion, type KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
-import { instanceHostName } from '../../../src/hostagent/instance/names.ts';
+import { instanceHostName } from '../../../src/hostagent/shared/instance-names.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from './test-host.ts';
 
 /** A host with an agent and a network, on which some namespaces may run instances. */

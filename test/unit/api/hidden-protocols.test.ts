@@ -22,8 +22,8 @@ describe('code that reads the text of a message', () => {
       'hostagent/git/git-jail.ts',
       'hostagent/network/bridge/tunnels.ts',
       'hostagent/storage/content/unpack-image.ts',
-      'hostagent/transfer/peer-rsync.ts',
-      'hostagent/transfer/sync-blocks.ts',
+      'hostagent/storage/transfer/peer-rsync.ts',
+      'hostagent/storage/transfer/sync-blocks.ts',
     ],
     "an error code, or Kubernetes' own words": ['cli/doctor/read-cluster.ts', 'cli/shared/create-object.ts'],
     'only to word or show another message': [

@@ -23,7 +23,7 @@ const exempt = {
     'hostagent/bgp/bgp-speaker.ts',
     'hostagent/exec/spawn-helper.ts',
     'hostagent/instance/qemu/connect-socket-in-directory.ts',
-    'hostagent/member/find-own-ip.ts',
+    'hostagent/system/find-own-ip.ts',
     'hostagent/network/probe-tunnel.ts',
     'membership/files/lock.ts',
     'runtime/api-connection.ts',

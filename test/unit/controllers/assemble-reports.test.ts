@@ -8,8 +8,8 @@ import {
   createReportAssembler,
   type ReportAssemblerDeps,
 } from '../../../src/controllers/assemble-reports.ts';
-import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
-import { reportMemberStatusEntry } from '../../../src/hostagent/report-member-status-entry.ts';
+import type { AgentTools } from '../../../src/hostagent/shared/agent-tools.ts';
+import { reportMemberStatusEntry } from '../../../src/hostagent/shared/report-member-status-entry.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 

@@ -4,7 +4,7 @@ import { createProgressMeter } from '../../../src/api/formats/progress.ts';
 import { repeatPrecopyPasses } from '../../../src/hostagent/move/repeat-passes.ts';
 import { parseThinDump } from '../../../src/hostagent/storage/lvm/thin-changes.ts';
 import { parseStreamDump } from '../../../src/hostagent/storage/zfs/zfs-changes.ts';
-import { listPossiblyChangedFiles } from '../../../src/hostagent/transfer/plan-refresh.ts';
+import { listPossiblyChangedFiles } from '../../../src/hostagent/storage/transfer/plan-refresh.ts';
 
 describe('the changes that a pool reports', () => {
   it('reads writes and freed ranges from zstream, and fails if it has skipped a record', async () => {

@@ -5,12 +5,12 @@ import {
   idCountFromOwnerGid,
   ownerGidOfIdRange,
   idMapFromOwner,
-} from '../../../src/hostagent/id-map.ts';
+} from '../../../src/hostagent/exec/id-map.ts';
 
 const each = 65_536;
 const all = { base: 1_000_000, count: 4 * each };
 
-describe('hostagent/id-map', () => {
+describe('hostagent/exec/id-map', () => {
   it('gives each volume its own ID range, and never the first range', () => {
     const taken = new Set<number>();
     for (const volume of ['a', 'b', 'c']) taken.add(chooseIdRange(all, volume, taken).base);

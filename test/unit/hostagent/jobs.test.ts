@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { namespaceOfVolume } from '../../../src/hostagent/instance/names.ts';
-import { createJobs, type Jobs, type JobFunction } from '../../../src/hostagent/jobs.ts';
+import { namespaceOfVolume } from '../../../src/hostagent/shared/instance-names.ts';
+import { createJobs, type Jobs, type JobFunction } from '../../../src/hostagent/shared/jobs.ts';
 import { nameStandbySlotVolume } from '../../../src/hostagent/standby/name-standby-slot-volume.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -41,7 +41,7 @@ function open(maxAtOnce = 2) {
   };
 }
 
-describe('hostagent/jobs', () => {
+describe('hostagent/shared/jobs', () => {
   it('starts a job once, and reports its progress and its end', async () => {
     const { begun, end, ensure, woken } = open();
     assert.equal(ensure('a'), 'making');

@@ -3,13 +3,13 @@ import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/gene
 import { apiError } from '../../../src/api/api-error.ts';
 import { storagePools } from '../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
+import type { AgentTools } from '../../../src/hostagent/shared/agent-tools.ts';
 import {
   changeAffectsInstancesOn,
   changeAffectsMember,
   createMemberPartAgent,
-} from '../../../src/hostagent/member-part-agent.ts';
-import type { RecordStore } from '../../../src/hostagent/record-store.ts';
+} from '../../../src/hostagent/shared/member-part-agent.ts';
+import type { RecordStore } from '../../../src/hostagent/shared/record-store.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 
@@ -102,7 +102,7 @@ function build(
   };
 }
 
-describe('hostagent/member-part-agent', () => {
+describe('hostagent/shared/member-part-agent', () => {
   it("adds this member's status entry, and does not change the entries of other members", async () => {
     const others = { status: { members: [{ name: 'm1', state: 'Errored' as const, message: 'x' }] } };
     const world = build(buildPool(others));
@@ -210,7 +210,7 @@ describe('hostagent/member-part-agent', () => {
   });
 });
 
-describe('hostagent/member-part-agent: which changes trigger a reconcile on a member', () => {
+describe('hostagent/shared/member-part-agent: which changes trigger a reconcile on a member', () => {
   const before = {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Network',

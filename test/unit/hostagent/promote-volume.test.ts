@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { StorageVolumeStatus } from '../../../src/api/generated/storage-volume.ts';
-import { promoteVolume } from '../../../src/hostagent/standby/promote-volume.ts';
+import { promoteVolume } from '../../../src/hostagent/move/promote-volume.ts';
 import { buildVolume, neverAborted } from '../../support/build-objects.ts';
 
 const healed = { instance: 'db', serial: 1, epoch: 2 };
@@ -22,7 +22,7 @@ async function promote(hasCopy: boolean, status: StorageVolumeStatus = {}) {
   return [(await promoteVolume(deps, stored, neverAborted)) !== undefined, changes];
 }
 
-describe('hostagent/standby/promote-volume', () => {
+describe('hostagent/move/promote-volume', () => {
   it('promotes the copy', async () => {
     assert.deepEqual(await promote(true), [true, ['renameVolume']]);
   });

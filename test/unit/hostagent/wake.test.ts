@@ -4,9 +4,9 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import {
   watchNicNetworks,
   watchInstanceReferences,
-} from '../../../src/hostagent/watch-instance-references.ts';
-import type { HostAgentDeps } from '../../../src/hostagent/host-agent-deps.ts';
-import { createInformers, type AgentInformers } from '../../../src/hostagent/informers.ts';
+} from '../../../src/hostagent/loops/watch-instance-references.ts';
+import type { HostAgentDeps } from '../../../src/hostagent/agents/host-agent-deps.ts';
+import { createInformers, type AgentInformers } from '../../../src/hostagent/shared/informers.ts';
 import { createDnsNamesLoop } from '../../../src/hostagent/loops/directory-loop.ts';
 import { networkKeysForPolicyChanges } from '../../../src/hostagent/network/follow-policies.ts';
 import type { NicOwner } from '../../../src/hostagent/network/policies.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SubresourceRequest } from '../../../src/apiserver/subresources/streamed-subresource.ts';
-import type { Host } from '../../../src/hostagent/host.ts';
+import type { Host } from '../../../src/hostagent/host/host.ts';
 import { createTransferSubresources } from '../../../src/subresources/serve-transfer.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 

@@ -2,7 +2,7 @@ import { imageType } from '../../../api/defaults.ts';
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import type { ImageSource } from '../import-image.ts';
 import type { HttpClientDeps } from '../remote/open-url.ts';
 import { manifestProperty, type FindInRegistry } from './pull-image.ts';

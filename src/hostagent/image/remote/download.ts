@@ -1,7 +1,7 @@
 import type { OutboundResponse } from '../../../base/net/outbound/send-request.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import { openUrl, type HttpClientDeps } from './open-url.ts';
 
 export interface WantedFile {

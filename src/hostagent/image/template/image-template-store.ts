@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { createRecordStore } from '../../record-store.ts';
+import { createRecordStore } from '../../shared/record-store.ts';
 import type { ImageTemplate } from '../image-metadata.ts';
 import type { ImageStore } from '../image-store.ts';
 

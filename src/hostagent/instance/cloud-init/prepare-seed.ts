@@ -1,10 +1,10 @@
 import { createDeadline, type Deadline } from '../../../base/deadline.ts';
-import { uidOf } from '../../agent-tools.ts';
+import { uidOf } from '../../shared/agent-tools.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { buildCloudSeed, seedDirectory } from '../backend/build-cloud-seed.ts';
 import { DiskWriteError, openDisk, type ContainerDisk } from '../disk/open-disk.ts';
 import type { CloudSeed } from '../driver.ts';
-import { toRecordedInstance } from '../instance-records.ts';
+import { toRecordedInstance } from '../../storage/instance-records.ts';
 import type { PickTools } from '../instance-tools.ts';
 import type { InstanceReconcileState } from '../reconcile-state.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';

@@ -1,8 +1,8 @@
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import type { VolumeSpec } from '../../storage/driver.ts';
 import type { LocatedPool } from '../../storage/locate-pool.ts';
-import type { RemoteSource } from '../../transfer/remote-source.ts';
-import { endTransfer, readOffer, receiverTagOf } from '../../transfer/volume-transfer.ts';
+import type { RemoteSource } from './remote-source.ts';
+import { endTransfer, readOffer, receiverTagOf } from '../../storage/transfer/volume-transfer.ts';
 
 /** Creates a volume from a snapshot on another member or in another pool. */
 export async function copyFromRemoteSnapshot(

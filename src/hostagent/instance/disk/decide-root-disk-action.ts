@@ -1,4 +1,4 @@
-import type { FoundRecord } from '../instance-records.ts';
+import type { FoundRecord } from '../../storage/instance-records.ts';
 
 export interface DiskFacts {
   readonly isThere: boolean;

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { DiskSpace as SpaceUsage } from '../../../api/storage/disk-space.ts';
 import type { StoredImage } from '../../image/image-store.ts';
-import type { JobRequest, ReportProgress } from '../../jobs.ts';
+import type { JobRequest, ReportProgress } from '../../shared/jobs.ts';
 import type {
   ArchiveMode,
   ListingFreshness,
@@ -13,8 +13,8 @@ import type {
   VolumeWriters,
 } from '../../storage/driver.ts';
 import type { DiskSpace } from '../../storage/file-system-size-for-disk-file.ts';
-import type { RemoteSource } from '../../transfer/remote-source.ts';
-import type { ReceiveVolumeRequest } from '../../transfer/volume-transfer.ts';
+import type { RemoteSource } from './remote-source.ts';
+import type { ReceiveVolumeRequest } from '../../storage/transfer/volume-transfer.ts';
 import type { InstanceStartLock } from '../start/instance-start-lock.ts';
 
 /** The root disks in this host's pools. A volume is named after the instance's ID: see `volumeName`. */

@@ -6,10 +6,10 @@ import { isStopForced } from '../../../api/instance/force-stop.ts';
 import { isForwardActive } from '../../../api/policy/forwards.ts';
 import { keyOf } from '../../../api/resource.ts';
 import type { Informer } from '../../../runtime/informer.ts';
-import type { AgentTools } from '../../agent-tools.ts';
+import type { AgentTools } from '../../shared/agent-tools.ts';
 import type { InstanceDriver, InstanceObservation } from '../driver.ts';
 import { findGraceMs, findNewConnectionSource, isForwardToInstance } from './plan-drain.ts';
-import { hostNameOf } from '../names.ts';
+import { hostNameOf } from '../../shared/instance-names.ts';
 
 /** Why an instance may not stop yet, and when to check again. */
 export interface DrainWait {

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
 import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
-import { idCountFromOwnerGid, idMapFromOwner, type IdMap } from '../../id-map.ts';
+import { idCountFromOwnerGid, idMapFromOwner, type IdMap } from '../../exec/id-map.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
 import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';

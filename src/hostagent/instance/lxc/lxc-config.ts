@@ -2,12 +2,12 @@ import { alwaysDroppedCapabilities } from '../../../api/instance/capabilities.ts
 import type { Attachments, DeviceNodeAttachment } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { RuntimeSpec } from '../driver.ts';
-import type { IdMap } from '../../id-map.ts';
+import type { IdMap } from '../../exec/id-map.ts';
 import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { injectedFilesDirectory } from './application/network-script.ts';
 import type { LaunchConfig } from './application/plan-launch.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { limitsToCgroupSettings } from '../../cgroup/limits-to-cgroup-settings.ts';
+import { limitsToCgroupSettings } from '../backend/limits-to-cgroup-settings.ts';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
 import type { SysctlAndSeccompPaths } from './kernel/prepare-sysctls-and-seccomp.ts';
 import type { RemappedRoot } from './kernel/remap-root.ts';

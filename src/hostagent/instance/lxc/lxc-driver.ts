@@ -19,7 +19,7 @@ import type {
   LogOptions,
   InstanceRun,
 } from '../driver.ts';
-import { parseInstanceHostName } from '../names.ts';
+import { parseInstanceHostName } from '../../shared/instance-names.ts';
 import { cgroupBaseOf, listCgroupRoots } from '../../cgroup/cgroup-places.ts';
 import { buildAttachNicScript } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
@@ -30,7 +30,7 @@ import { hasTcpListener } from '../backend/has-listener.ts';
 import { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { watchContainers } from './watch-containers.ts';
 import { createLxcTools } from './lxc-tools.ts';
-import { readUsage } from '../../cgroup/read-usage.ts';
+import { readUsage } from '../backend/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
 import {
   buildPortForwardCommand,

@@ -13,7 +13,7 @@ import type {
 import type { Command } from '../../exec/command.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { findHostPathLedger } from '../../host-paths.ts';
+import { findHostPathLedger } from '../../shared/host-paths.ts';
 import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.ts';
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { rebootLoopGuardLines } from './count-boots.ts';

@@ -5,7 +5,7 @@ import { isAccessible } from '../../../base/is-accessible.ts';
 import { isLxcfsRunning } from '../../../base/lxcfs.ts';
 import { replaceFile } from '../../../base/replace-file.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
-import { hasDiskIoLimits } from '../../cgroup/limits-to-cgroup-settings.ts';
+import { hasDiskIoLimits } from '../backend/limits-to-cgroup-settings.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { Attachments } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';

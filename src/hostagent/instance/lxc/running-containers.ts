@@ -16,7 +16,7 @@ import { attachLive, detachLive, type LiveContainer } from './live-attachments.t
 import { findDisk } from './find-disk.ts';
 import { deviceCgroupRule } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { hasDiskIoLimits, limitsToCgroupSettings } from '../../cgroup/limits-to-cgroup-settings.ts';
+import { hasDiskIoLimits, limitsToCgroupSettings } from '../backend/limits-to-cgroup-settings.ts';
 import type { LxcStart } from './lxc-state.ts';
 import type { LxcStateCache } from './lxc-state-cache.ts';
 import { hotplugStderrFile, type LxcTools } from './lxc-tools.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Jail } from '../../exec/jail.ts';
-import { idMapFromOwner, type IdMap } from '../../id-map.ts';
+import { idMapFromOwner, type IdMap } from '../../exec/id-map.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import type { MachineTools } from './machine-tools.ts';
 

@@ -6,7 +6,7 @@ import { readText } from '../../exec/read-text.ts';
 import type { InstanceLimits } from '../driver.ts';
 import type { CgroupSetting } from '../../cgroup/cgroup-files.ts';
 import { parseCgroupDirectories } from '../../cgroup/cgroup-places.ts';
-import { limitsToCgroupSettings, type CgroupHostFacts } from '../../cgroup/limits-to-cgroup-settings.ts';
+import { limitsToCgroupSettings, type CgroupHostFacts } from '../backend/limits-to-cgroup-settings.ts';
 import { sizeOf } from './machine-shape.ts';
 import type { MachineTools } from './machine-tools.ts';
 

@@ -10,7 +10,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
 import { acceptSocketInDirectory, connectSocketInDirectory } from './connect-socket-in-directory.ts';
-import { findHostPathLedger } from '../../host-paths.ts';
+import { findHostPathLedger } from '../../shared/host-paths.ts';
 
 const answerMs = 30_000;
 // The size of a response is limited, because a guest may have compromised its QEMU.

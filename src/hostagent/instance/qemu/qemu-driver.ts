@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import { mebibyte } from '../../../base/sizes.ts';
-import { readUsage } from '../../cgroup/read-usage.ts';
+import { readUsage } from '../backend/read-usage.ts';
 import { enforcedHostStateOf } from '../../drift/enforced-host-state.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
@@ -25,7 +25,7 @@ import type {
   VmMemoryOperations,
   InstanceRun,
 } from '../driver.ts';
-import { parseInstanceHostName } from '../names.ts';
+import { parseInstanceHostName } from '../../shared/instance-names.ts';
 import { connectSocketInDirectory } from './connect-socket-in-directory.ts';
 import { listVmHelperProcesses } from './devices/list-helpers.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';

@@ -9,7 +9,7 @@ import { describeError } from '../../../base/describe-error.ts';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 import { buildNetworkHost } from '../../device/nic.ts';
 import { withNetworkPortAddresses } from '../../device/with-network-port-addresses.ts';
-import { networkInterfaceName, networkLabel } from '../../network/names.ts';
+import { networkInterfaceName, networkLabel } from '../../shared/network-names.ts';
 import type { InstanceObservation, InstanceStep } from '../driver.ts';
 import type { PickTools } from '../instance-tools.ts';
 import type { InstanceReferenceLookup } from './resolve-instance.ts';

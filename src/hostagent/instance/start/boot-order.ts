@@ -5,7 +5,7 @@ import { expandInstance } from '../../../api/instance/expand-instance.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Informer } from '../../../runtime/informer.ts';
-import { uidOf } from '../../agent-tools.ts';
+import { uidOf } from '../../shared/agent-tools.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
 interface BootInformers {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
 import { readDiskID, reportDiskReplacement } from '../../../api/storage/disk-requests.ts';
-import type { DiskRecord } from '../instance-records.ts';
+import type { DiskRecord } from '../../storage/instance-records.ts';
 
 /**
  * Returns the status fields for the last restore and rebuild. A request that the status shows as done stays

@@ -4,7 +4,7 @@ import { instances as resource } from '../../../api/generated/resources.ts';
 import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
 import { keyOf } from '../../../api/resource.ts';
 import type { Informer } from '../../../runtime/informer.ts';
-import { commitDraft, type AgentTools } from '../../agent-tools.ts';
+import { commitDraft, type AgentTools } from '../../shared/agent-tools.ts';
 import type { OwnStatusWriteFilter } from './own-status-write-filter.ts';
 
 export interface CommitReportDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {

@@ -8,9 +8,9 @@ import { keyOf } from '../../../api/resource.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { raceWithAbort } from '../../../base/race-with-abort.ts';
-import { commitDraft, setAgentCondition, type AgentTools } from '../../agent-tools.ts';
+import { commitDraft, setAgentCondition, type AgentTools } from '../../shared/agent-tools.ts';
 import type { InstanceDriver } from '../driver.ts';
-import { instanceHostName } from '../names.ts';
+import { instanceHostName } from '../../shared/instance-names.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
 export interface StaleReportDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'logger' | 'memberName'> {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
 import { FairQueue, type Worker } from '../../../base/fair-queue.ts';
 import type { InstanceDriver } from '../driver.ts';
-import { parseInstanceHostName } from '../names.ts';
+import { parseInstanceHostName } from '../../shared/instance-names.ts';
 import { runProbe } from './run-probe.ts';
 
 /** Runs readiness commands in the background, because one may hang and a reconcile holds a worker. */

@@ -2,9 +2,9 @@ import { hasFeature } from '../../../api/cluster/features.ts';
 import { degradedCondition, findCondition } from '../../../api/conditions.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { servingCondition } from '../../../api/report-condition.ts';
-import { setAgentCondition } from '../../agent-tools.ts';
+import { setAgentCondition } from '../../shared/agent-tools.ts';
 import type { PickTools } from '../instance-tools.ts';
-import { hostNameOf } from '../names.ts';
+import { hostNameOf } from '../../shared/instance-names.ts';
 import type { InstanceReconcileState } from '../reconcile-state.ts';
 
 /** Sets `Degraded`, which is absent while the instance has no trouble. */

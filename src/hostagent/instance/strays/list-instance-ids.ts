@@ -1,7 +1,7 @@
 import type { InstanceDisks } from '../disk/instance-disks.ts';
 import type { InstanceDriver } from '../driver.ts';
-import type { InstanceRecords } from '../instance-records.ts';
-import { volumeName } from '../names.ts';
+import type { InstanceRecords } from '../../storage/instance-records.ts';
+import { volumeName } from '../../shared/instance-names.ts';
 
 export interface HostInventory {
   readonly disks: Pick<InstanceDisks, 'listOf'>;

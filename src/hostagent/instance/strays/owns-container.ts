@@ -1,6 +1,6 @@
 import type { InstanceObservation } from '../driver.ts';
-import type { InstanceRecords } from '../instance-records.ts';
-import { volumeName } from '../names.ts';
+import type { InstanceRecords } from '../../storage/instance-records.ts';
+import { volumeName } from '../../shared/instance-names.ts';
 
 /**
  * Whether the driver's instance under this name has this ID. If the driver has lost its UID, it belongs to this

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
-import { isVolumeId } from '../../volume/volume-id.ts';
+import { isVolumeId } from '../../shared/volume-id.ts';
 import type { RuntimeSpec } from '../driver.ts';
 
 /** Maps the mount points of an instance's root disk and writable volumes to their paths on the host. A VM's disks are opaque. */

@@ -5,10 +5,10 @@ import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { raceWithAbort } from '../../../base/race-with-abort.ts';
-import { parseNumberAfterKey, parseInterfaces } from '../../cgroup/read-usage.ts';
+import { parseNumberAfterKey, parseInterfaces } from '../backend/read-usage.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceUsage } from '../driver.ts';
-import { parseInstanceHostName } from '../names.ts';
+import { parseInstanceHostName } from '../../shared/instance-names.ts';
 import { computeUsageRates } from './compute-usage-rates.ts';
 import { listDiskPaths, selectUsageByMountPoint } from './list-disk-paths.ts';
 

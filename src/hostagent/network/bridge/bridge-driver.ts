@@ -20,7 +20,7 @@ import type {
 } from '../driver.ts';
 import { enableForwarding, ignoreAdvertisements, parseForwarding } from '../forwarding.ts';
 import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
-import { networkInterfaceName } from '../names.ts';
+import { networkInterfaceName } from '../../shared/network-names.ts';
 import { createNicPortFilter, type NicPortFilter } from '../port-filter.ts';
 import {
   buildBlockedPort,
@@ -28,7 +28,7 @@ import {
   buildPortRules,
   type PortAddresses,
 } from '../port-rules.ts';
-import { loadRules, dropTable } from '../nft-table.ts';
+import { loadRules, dropTable } from '../../drift/nft-table.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressAllocator, type NicAddresses } from './address-allocator.ts';
 import { parseFirewallDigest } from './bridge-output.ts';

@@ -1,5 +1,5 @@
-import type { Link } from '../list-links.ts';
-import { bridgeGroup, digestChainPrefix } from '../nft-table.ts';
+import type { Link } from '../../system/list-links.ts';
+import { bridgeGroup, digestChainPrefix } from '../../drift/nft-table.ts';
 
 export interface LinkSpec {
   readonly hwaddr: string;

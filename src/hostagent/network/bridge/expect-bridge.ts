@@ -12,7 +12,7 @@ import {
   isSameSubnet,
 } from '../../drift/expectation.ts';
 import { expectForwarding } from '../forwarding.ts';
-import type { Link } from '../list-links.ts';
+import type { Link } from '../../system/list-links.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
 import { expectOwnBridge } from './expect-own-bridge.ts';
 import { describeLink, findLink, linkOf } from './link.ts';

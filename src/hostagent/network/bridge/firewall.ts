@@ -1,7 +1,7 @@
 import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
-import { bridgeGroup, digestChainPrefix, replaceTable } from '../nft-table.ts';
-import { wireGuardPrefix } from '../names.ts';
+import { bridgeGroup, digestChainPrefix, replaceTable } from '../../drift/nft-table.ts';
+import { wireGuardPrefix } from '../../shared/network-names.ts';
 
 export function firewallTable(networkInterface: string): string {
   return `muster.${networkInterface}`;

@@ -3,9 +3,9 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, SubnetSpec } from '../driver.ts';
 import { ignoreAdvertisements } from '../forwarding.ts';
-import type { Link } from '../list-links.ts';
-import { gatewayHwaddr } from '../names.ts';
-import { bridgeGroup } from '../nft-table.ts';
+import type { Link } from '../../system/list-links.ts';
+import { gatewayHwaddr } from '../../shared/network-names.ts';
+import { bridgeGroup } from '../../drift/nft-table.ts';
 import { findBridge, linkAlias, parseLinks, type LinkObservation, type LinkSpec } from './bridge-output.ts';
 
 const minEntries = 65_536;

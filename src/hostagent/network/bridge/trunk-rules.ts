@@ -1,6 +1,6 @@
 import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../driver.ts';
-import { digestChainPrefix, replaceTable, toHex } from '../nft-table.ts';
+import { digestChainPrefix, replaceTable, toHex } from '../../drift/nft-table.ts';
 import { tunnelPrefix } from './tunnels.ts';
 
 export function trunkTable(networkInterface: string): string {

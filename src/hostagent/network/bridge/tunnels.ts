@@ -2,8 +2,8 @@ import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, NetworkComponent, TunnelSpec } from '../driver.ts';
-import type { Link } from '../list-links.ts';
-import { tunnelAliasPrefix } from '../names.ts';
+import type { Link } from '../../system/list-links.ts';
+import { tunnelAliasPrefix } from '../../shared/network-names.ts';
 
 /** The ID prefix of tunnel pieces. The interface name follows it. */
 export const tunnelComponentPrefix = 'tunnel/';

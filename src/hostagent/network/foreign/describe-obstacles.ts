@@ -1,6 +1,6 @@
 import { clusterSettings } from '../../../api/defaults.ts';
 import type { NetworkSpec, SubnetSpec } from '../driver.ts';
-import { wireGuardPrefix } from '../names.ts';
+import { wireGuardPrefix } from '../../shared/network-names.ts';
 import { findDroppingChain, type Packet, type Table, egressInterfacePlaceholder } from './ruleset.ts';
 
 type Family = Table['families'][number];

@@ -12,8 +12,8 @@ import type { OvnHost } from '../../ovn/ovn-host.ts';
 import type { NetworkDriver, NetworkHost, NetworkRef, NetworkSpec } from '../driver.ts';
 import { createNicPortFilter } from '../port-filter.ts';
 import { portScriptCommand, putPortScript, removePortScript } from '../port-script.ts';
-import { loadRules } from '../nft-table.ts';
-import { listLinks } from '../list-links.ts';
+import { loadRules } from '../../drift/nft-table.ts';
+import { listLinks } from '../../system/list-links.ts';
 import { buildSplice, buildSpliceScript, receivingChain, ovsPortNameOf } from './port-splice.ts';
 
 export interface OvnDriverDeps {

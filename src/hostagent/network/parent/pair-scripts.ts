@@ -1,4 +1,4 @@
-import { bridgeGroup } from '../nft-table.ts';
+import { bridgeGroup } from '../../drift/nft-table.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import {
   buildScriptPrologue,

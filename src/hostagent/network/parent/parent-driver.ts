@@ -19,7 +19,7 @@ import {
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
 import { enforceNetworkExpectations } from '../enforce-network-expectations.ts';
-import { listLinks } from '../list-links.ts';
+import { listLinks } from '../../system/list-links.ts';
 import { removeLastNics } from '../remove-last-nics.ts';
 import { ParentNics } from './parent-nics.ts';
 

@@ -11,7 +11,7 @@ import { readText } from '../../exec/read-text.ts';
 import { linkLocalAddress } from '../../../base/net/eui64.ts';
 import type { NetworkHost, NetworkRef, NetworkSpec, RenderedText } from '../driver.ts';
 import { isOwnedByOtherNetwork, networkOwnerCommentOf } from '../network-mark.ts';
-import { dropTable } from '../nft-table.ts';
+import { dropTable } from '../../drift/nft-table.ts';
 import { createNicPortFilter, type NicPortFilter } from '../port-filter.ts';
 import { buildBlockedPort, buildUnfilteredPortRules, buildPortRules } from '../port-rules.ts';
 import {
@@ -22,7 +22,7 @@ import {
   putPortScript,
   removePortScript,
 } from '../port-script.ts';
-import { listLinks } from '../list-links.ts';
+import { listLinks } from '../../system/list-links.ts';
 import { buildPhysicalNicScript, buildVirtualNicScript } from './direct-scripts.ts';
 import {
   macvlanRelayNamesOf,

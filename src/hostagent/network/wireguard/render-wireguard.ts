@@ -2,8 +2,8 @@ import { networkSettings, tunnelOverheadBytes } from '../../../api/defaults.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import { findWireGuardPort } from '../../../api/network/encryption.ts';
-import { wireGuardPrefix } from '../names.ts';
-import { replaceTable } from '../nft-table.ts';
+import { wireGuardPrefix } from '../../shared/network-names.ts';
+import { replaceTable } from '../../drift/nft-table.ts';
 
 export const wireGuardTable = 'inet muster_wg';
 

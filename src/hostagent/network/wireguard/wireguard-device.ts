@@ -12,9 +12,9 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { findProgram } from '../../exec/find-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
-import { listLinks, type Link } from '../list-links.ts';
-import { tunnelAliasPrefix, wireGuardPrefix } from '../names.ts';
-import { dropTable, loadRules } from '../nft-table.ts';
+import { listLinks, type Link } from '../../system/list-links.ts';
+import { tunnelAliasPrefix, wireGuardPrefix } from '../../shared/network-names.ts';
+import { dropTable, loadRules } from '../../drift/nft-table.ts';
 import { wireGuardRules, wireGuardTable, type WireGuardSpec, isSameConfig } from './render-wireguard.ts';
 
 const owner = { kind: 'Member', name: 'wireguard' } as const;

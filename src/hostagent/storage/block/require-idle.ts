@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { PoolCallContext } from '../mounted/pool-call-context.ts';
 
 /** Throws if the disk is in use. Checks the device, because a container's mount is visible only in its own mount namespace. */

@@ -1,11 +1,11 @@
 import { basename, dirname, join } from 'node:path';
 import { stallTimeoutMs } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { receiveTree } from '../../transfer/receive-tree.ts';
-import { sendTree } from '../../transfer/send-tree.ts';
+import { receiveTree } from '../transfer/receive-tree.ts';
+import { sendTree } from '../transfer/send-tree.ts';
 import { waitForRelease } from '../release-space.ts';
 import { createTreeDriver } from '../tree-driver.ts';
 import type { TreeDriverDeps, DirectoryTreeBackend } from '../content/trees.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { PoolFiles } from '../pool-files.ts';
-import type { TreeStreams } from '../../transfer/tree-streams.ts';
+import type { TreeStreams } from '../transfer/tree-streams.ts';
 
 // The timeout is long, because each command waits for a btrfs transaction commit.
 const commitMs = 10 * 60_000;

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isHostError } from '../../exec/host-error.ts';
-import { receiverTagOf } from '../../transfer/volume-transfer.ts';
+import { receiverTagOf } from '../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolLifecycleAction } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import { pendingRemovalPrefix, temporaryEntryPrefix } from '../content/tree-entries.ts';

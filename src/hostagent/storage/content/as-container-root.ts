@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
-import type { IdMap } from '../../id-map.ts';
-import { confinedToDirectory, withIdmappedMountNoSymlinks, inUserNamespace } from '../disk-program.ts';
+import type { IdMap } from '../../exec/id-map.ts';
+import {
+  confinedToDirectory,
+  withIdmappedMountNoSymlinks,
+  inUserNamespace,
+} from '../../exec/disk-program.ts';
 
 export interface OwnedTree {
   /** The directory that contains `rootfs/`. */

@@ -5,7 +5,7 @@ import {
   confinedToDirectory,
   withIdmappedMountNoSymlinks,
   inUserNamespace,
-} from '../disk-program.ts';
+} from '../../exec/disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
 import { fileTimesScript } from './file-times.ts';

@@ -4,7 +4,7 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import { limitMemory } from '../../exec/limit-memory.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { runWithStreamedInput } from '../../exec/stream-command.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import { asContainerRoot, type OwnedTree } from './as-container-root.ts';
 import { shortenLongTarPaths } from './shorten-long-tar-paths.ts';
 import { fileFlagsHeaderKey } from './flags-entry.ts';

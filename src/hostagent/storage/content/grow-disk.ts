@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { PoolRef, StorageStep } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import { roundRawBytes } from '../raw/raw-device.ts';

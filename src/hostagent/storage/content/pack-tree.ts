@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { HostError } from '../../exec/host-error.ts';
 import type { SessionRunner } from '../../exec/session.ts';
 import { streamCommandOutput, type StreamedCommand } from '../../exec/stream-command.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { ArchiveMode } from '../driver.ts';
 import { asContainerRoot, type OwnedTree } from './as-container-root.ts';
 import { encodeFileListTarEntry, fileFlagsHeaderKey, maxFlagBytes } from './flags-entry.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { minIdCount, maxIds } from '../../id-map.ts';
-import { foreignMountDirectory, diskProgram, withForeignNamespaceMount } from '../disk-program.ts';
+import { minIdCount, maxIds } from '../../exec/id-map.ts';
+import { foreignMountDirectory, diskProgram, withForeignNamespaceMount } from '../../exec/disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
 import { copyTimeoutMs } from './copy-files.ts';

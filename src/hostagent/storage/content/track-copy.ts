@@ -1,6 +1,6 @@
 import { createProgressMeter } from '../../../api/formats/progress.ts';
-import type { ReportProgress } from '../../jobs.ts';
-import { buildMeasureSizeCommand } from '../../transfer/transfer-progress.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
+import { buildMeasureSizeCommand } from '../transfer/transfer-progress.ts';
 import { copyTimeoutMs } from './copy-files.ts';
 import type { TreeDriverDeps } from './trees.ts';
 

@@ -1,7 +1,7 @@
 import { readFile, readlink, stat } from 'node:fs/promises';
 import { type ByteProgress, createProgressMeter } from '../../../api/formats/progress.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 
 const everyMs = 1_000;
 

@@ -3,7 +3,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { withUndoOnFailure } from '../../exec/undo-stack.ts';
 import type { PoolObservation, PoolRef, SnapshotRef } from '../driver.ts';
 import { volumesOf, type PoolFiles, type PoolDirectoryContents } from '../pool-files.ts';
-import { isAbandoned, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
+import { isAbandoned, volumeOfTransfer } from '../transfer/transfer-entries.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
 // Volume names never start with a dot, and contain no "@", which separates a volume from its snapshot.

@@ -5,8 +5,8 @@ import {
   ownerGidOfIdRange,
   idMapFromOwner,
   type IdMap,
-} from '../../id-map.ts';
-import { diskProgram } from '../disk-program.ts';
+} from '../../exec/id-map.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-container-root.ts';
 import type { TreeDriverDeps } from './trees.ts';

@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import { minIdCount, maxIds, type IdMap } from '../../id-map.ts';
+import { minIdCount, maxIds, type IdMap } from '../../exec/id-map.ts';
 import type { OwnedTree } from './as-container-root.ts';
 import type { CopyPrivileges, TreeCopyRequirements } from './tree-copy-requirements.ts';
 

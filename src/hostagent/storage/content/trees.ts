@@ -1,4 +1,4 @@
-import type { IdMap } from '../../id-map.ts';
+import type { IdMap } from '../../exec/id-map.ts';
 import type { VolumeWriters } from '../driver.ts';
 import type { IdRangeAllocator } from '../id-range-allocator.ts';
 import type { UnpackTools } from './unpack-image.ts';

@@ -4,7 +4,7 @@ import { detectDisk, diskHeaderBytes, type DiskFormat } from '../../../api/image
 import { type CommandRunner, stallTimeoutMs } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { inJail, type Jail } from '../../exec/jail.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import type { VolumeImage } from '../driver.ts';
 import { exceedsSize } from './unpack-limit.ts';
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { IdMap } from '../../id-map.ts';
+import type { IdMap } from '../../exec/id-map.ts';
 import type { OwnedTree } from '../content/as-container-root.ts';
 import { scanCopyRequirements } from '../content/scan-copy-requirements.ts';
 import {
@@ -21,7 +21,7 @@ import {
   copyPrivilegesFor,
 } from '../content/tree-rights.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { VolumeWriters } from '../driver.ts';
 
 type CopyDeps = Omit<TreeDriverDeps, 'trees'>;

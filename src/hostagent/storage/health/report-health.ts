@@ -1,6 +1,6 @@
 import type { StoragePool, StoragePoolStatusMember } from '../../../api/generated/storage-pool.ts';
-import type { AgentTools } from '../../agent-tools.ts';
-import type { HostEncryption } from '../../member/host-encryption.ts';
+import type { AgentTools } from '../../shared/agent-tools.ts';
+import type { HostEncryption } from '../../system/host-encryption.ts';
 import type { PoolUsage } from '../driver.ts';
 import type { SmartCheck } from './smart-check.ts';
 

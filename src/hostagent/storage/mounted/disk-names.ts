@@ -1,4 +1,4 @@
-import { receiverTagOf } from '../../transfer/volume-transfer.ts';
+import { receiverTagOf } from '../transfer/volume-transfer.ts';
 import { temporaryEntryPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolRef } from '../driver.ts';
 

@@ -1,5 +1,5 @@
 import type { StreamedCommand } from '../../exec/stream-command.ts';
-import type { ReceiveVolumeRequest, TransferCall } from '../../transfer/volume-transfer.ts';
+import type { ReceiveVolumeRequest, TransferCall } from '../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import type { PoolRef } from '../driver.ts';
 

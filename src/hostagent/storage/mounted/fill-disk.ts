@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { isHostError, HostError } from '../../exec/host-error.ts';
 import { runWithStreamedInput, streamCommandOutput } from '../../exec/stream-command.ts';
-import { maxIds, roundIdCount } from '../../id-map.ts';
-import { buildReceiveBlocksCommand, buildSendBlocksCommand } from '../../transfer/sync-blocks.ts';
+import { maxIds, roundIdCount } from '../../exec/id-map.ts';
+import { buildReceiveBlocksCommand, buildSendBlocksCommand } from '../transfer/sync-blocks.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { copyTimeoutMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';

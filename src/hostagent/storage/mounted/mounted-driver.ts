@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
 import { setTreeOwner } from '../content/tree-owners.ts';
 import { type PoolRef, type StorageDriver, type StorageStep, noWriters } from '../driver.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { KeyedMutex } from '../../../base/keyed-mutex.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { ReportProgress } from '../../jobs.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 import type { Disk } from '../block/block-devices.ts';
 import type { TreeDriverDeps } from '../content/trees.ts';
 import type { PoolRef } from '../driver.ts';

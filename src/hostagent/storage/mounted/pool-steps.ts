@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { HostError } from '../../exec/host-error.ts';
-import { namePartlyReceivedEntry } from '../../transfer/transfer-entries.ts';
+import { namePartlyReceivedEntry } from '../transfer/transfer-entries.ts';
 import { classifyPoolEntries, temporaryEntryPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { ListingFreshness, PoolObservation } from '../driver.ts';
 import { ownerOfRawDisk } from '../raw/raw-device.ts';

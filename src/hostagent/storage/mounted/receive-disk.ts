@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { isHostError } from '../../exec/host-error.ts';
-import { receiveCrossClusterSnapshot } from '../../transfer/foreign-snapshot.ts';
-import { dropIndexScript } from '../../transfer/receive-tree.ts';
-import { isDeviceTooSmallError } from '../../transfer/sync-blocks.ts';
-import { receiveFiles, receiveStateFiles } from '../../transfer/sync-files.ts';
+import { receiveCrossClusterSnapshot } from '../transfer/foreign-snapshot.ts';
+import { dropIndexScript } from '../transfer/receive-tree.ts';
+import { isDeviceTooSmallError } from '../transfer/sync-blocks.ts';
+import { receiveFiles, receiveStateFiles } from '../transfer/sync-files.ts';
 import {
   namePartlyReceivedEntry,
   volumeOfTransfer,
@@ -11,13 +11,13 @@ import {
   listBaseEntries,
   nameSentBaseCopy,
   createStreamTag,
-} from '../../transfer/transfer-entries.ts';
-import { withProgress } from '../../transfer/transfer-progress.ts';
+} from '../transfer/transfer-entries.ts';
+import { withProgress } from '../transfer/transfer-progress.ts';
 import type {
   CrossClusterSnapshotSource,
   ReceiveVolumeRequest,
   VolumeSource,
-} from '../../transfer/volume-transfer.ts';
+} from '../transfer/volume-transfer.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
 import { setTreeOwner, sharedVolumeIdMap, fileAccessIdMapOf } from '../content/tree-owners.ts';

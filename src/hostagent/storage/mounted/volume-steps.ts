@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import { planIncrementalBaseRename } from '../../transfer/transfer-entries.ts';
+import { planIncrementalBaseRename } from '../transfer/transfer-entries.ts';
 import type { PoolLifecycleAction } from '../block/block-devices.ts';
 import { growDiskInDirectory, refuseShrinking } from '../content/grow-disk.ts';
 import { nameImage, nameSnapshot, parseSnapshot, requireRenameFits } from '../content/tree-entries.ts';

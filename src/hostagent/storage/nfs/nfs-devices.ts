@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { HostError, isHostError } from '../../exec/host-error.ts';
-import { receiverTagOf } from '../../transfer/volume-transfer.ts';
+import { receiverTagOf } from '../transfer/volume-transfer.ts';
 import type {
   BlockDevices,
   Disk,

@@ -10,7 +10,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import { withUndoOnFailure } from '../../exec/undo-stack.ts';
-import { createRecordStore, type RecordStore } from '../../record-store.ts';
+import { createRecordStore, type RecordStore } from '../../shared/record-store.ts';
 import type { Disk, CloneOptions } from '../block/block-devices.ts';
 import { requireLostLockRecoveryOff } from './nfs-export.ts';
 import { commandTimeoutMs, hasExitCode, nfsProgram, wholeDiskTimeoutMs, type NfsTools } from './nfs-tools.ts';

@@ -2,7 +2,7 @@ import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { RawDevices } from '../mounted/file-system-backend.ts';
 import { directoryOf, type PoolCallContext } from '../mounted/pool-call-context.ts';
 import { exposeRawDevice, nameRawDisk, rawMarker, roundRawBytes, denyRawDeviceAccess } from './raw-device.ts';

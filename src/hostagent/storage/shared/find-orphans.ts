@@ -2,16 +2,16 @@ import { isWitness } from '../../../api/cluster/witness.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 import { instances, members, storageVolumes } from '../../../api/generated/resources.ts';
 import { isMemberOffline } from '../../../api/healing/is-member-offline.ts';
-import { uidOf, type AgentTools } from '../../agent-tools.ts';
+import { uidOf, type AgentTools } from '../../shared/agent-tools.ts';
 import {
   hostNameOf,
   ownerOfVolume,
   parseInstanceHostName,
   volumeName,
   namespaceOfVolume,
-} from '../../instance/names.ts';
-import { maxStrays } from '../../member/describe-strays.ts';
-import { isVolumeId, volumeIdOf } from '../../volume/volume-id.ts';
+} from '../../shared/instance-names.ts';
+import { maxStrays } from '../../shared/describe-strays.ts';
+import { isVolumeId, volumeIdOf } from '../../shared/volume-id.ts';
 
 /**
  * Returns the disks of a shared pool that no object and no other member accounts for, as after a member's forced

@@ -3,7 +3,7 @@ import type { Member } from '../../../api/generated/member.ts';
 import { members } from '../../../api/generated/resources.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { isIsolated } from '../../../base/isolation.ts';
-import type { AgentTools } from '../../agent-tools.ts';
+import type { AgentTools } from '../../shared/agent-tools.ts';
 import { HostError } from '../../exec/host-error.ts';
 
 /** From this feature level on, members report `status.hostname`. */

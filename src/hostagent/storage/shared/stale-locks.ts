@@ -2,9 +2,9 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { parseKey } from '../../../api/resource.ts';
-import { uidOf, type AgentTools } from '../../agent-tools.ts';
-import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
-import { isVolumeId, keyOfVolumeId, volumeIdOf } from '../../volume/volume-id.ts';
+import { uidOf, type AgentTools } from '../../shared/agent-tools.ts';
+import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../shared/instance-names.ts';
+import { isVolumeId, keyOfVolumeId, volumeIdOf } from '../../shared/volume-id.ts';
 import { isUnusedByOtherMembers } from './find-orphans.ts';
 
 type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;

@@ -11,7 +11,7 @@ import type {
   CrossClusterSnapshotSource,
   ReceiveVolumeRequest,
   VolumeSource,
-} from '../../transfer/volume-transfer.ts';
+} from '../transfer/volume-transfer.ts';
 import { classifyPoolEntries, nameSnapshot } from '../content/tree-entries.ts';
 import {
   type PoolObservation,

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { isSentBaseCopy } from '../../transfer/transfer-entries.ts';
+import { isSentBaseCopy } from '../transfer/transfer-entries.ts';
 import { runZfsQuery, matchesStderr, rootDatasetOf, type ZfsCallContext } from './zfs-tools.ts';
 
 /** A ZFS file system or snapshot. */

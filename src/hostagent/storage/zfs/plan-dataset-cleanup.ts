@@ -1,4 +1,4 @@
-import { isAbandoned } from '../../transfer/transfer-entries.ts';
+import { isAbandoned } from '../transfer/transfer-entries.ts';
 import { volumeOrImageOfDisk } from '../mounted/disk-names.ts';
 import {
   pendingRemovalName,

@@ -6,7 +6,7 @@ import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import { PoolListingCache } from '../block/pool-listing-cache.ts';
 import { requireIdle } from '../block/require-idle.ts';
-import { diskProgram } from '../disk-program.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { FileSystemBackend } from '../mounted/file-system-backend.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';

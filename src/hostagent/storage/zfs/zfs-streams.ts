@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { SessionRunner } from '../../exec/session.ts';
 import { runWithStreamedInput, type StreamedCommand } from '../../exec/stream-command.ts';
-import { nameSentBaseCopy, createStreamTag } from '../../transfer/transfer-entries.ts';
+import { nameSentBaseCopy, createStreamTag } from '../transfer/transfer-entries.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { volumeOrImageOfDisk } from '../mounted/disk-names.ts';
 import type { StreamCall, StreamPart } from '../mounted/disk-streams.ts';

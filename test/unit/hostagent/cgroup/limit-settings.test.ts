@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceLimits } from '../../../../src/hostagent/instance/driver.ts';
-import { limitsToCgroupSettings } from '../../../../src/hostagent/cgroup/limits-to-cgroup-settings.ts';
+import { limitsToCgroupSettings } from '../../../../src/hostagent/instance/backend/limits-to-cgroup-settings.ts';
 
 const all = { cpu: true, cpuset: true, io: true, memory: true } as const;
 const share = { memoryBytes: 0, processCount: 0, processesEach: 1_000 };
@@ -12,7 +12,7 @@ function show(version: 'v1' | 'v2', limits: InstanceLimits): readonly string[] {
   );
 }
 
-describe('hostagent/cgroup/limits-to-cgroup-settings', () => {
+describe('hostagent/instance/backend/limits-to-cgroup-settings', () => {
   const cases: readonly {
     readonly limits: InstanceLimits;
     readonly v1: readonly string[];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseUsage } from '../../../../src/hostagent/cgroup/read-usage.ts';
+import { parseUsage } from '../../../../src/hostagent/instance/backend/read-usage.ts';
 
 const network = `Inter-|   Receive                                                |  Transmit
  face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
@@ -13,7 +13,7 @@ const interfaces = {
   },
 };
 
-describe('hostagent/cgroup/read-usage', () => {
+describe('hostagent/instance/backend/read-usage', () => {
   it('reads the files of cgroup v1', () => {
     const texts = {
       cpu: '2500000000\n',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { isRebuildDue } from '../../../../src/hostagent/instance/disk/rebuild-disk.ts';
-import { findPendingRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
+import { isRebuildDue } from '../../../../src/hostagent/erasure/rebuild-disk.ts';
+import { findPendingRestore } from '../../../../src/hostagent/erasure/restore-disk.ts';
 import { buildRestoreRebuildStatus } from '../../../../src/hostagent/instance/status/build-restore-rebuild-status.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 

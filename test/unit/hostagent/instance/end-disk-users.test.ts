@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { killInstancesUsingDisk } from '../../../../src/hostagent/instance/disk/kill-instances-using-disk.ts';
+import { killInstancesUsingDisk } from '../../../../src/hostagent/agents/instance/kill-instances-using-disk.ts';
 import type { InstanceStep } from '../../../../src/hostagent/instance/driver.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 

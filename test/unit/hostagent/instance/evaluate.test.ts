@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { decideRootDiskAction } from '../../../../src/hostagent/instance/disk/decide-root-disk-action.ts';
-import type { FoundRecord } from '../../../../src/hostagent/instance/instance-records.ts';
+import type { FoundRecord } from '../../../../src/hostagent/storage/instance-records.ts';
 import { evaluateStray } from '../../../../src/hostagent/instance/strays/evaluate-stray.ts';
 
 function buildInstance(uid: string, member?: string): Instance {

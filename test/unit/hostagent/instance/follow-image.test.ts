@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findImageUpdate } from '../../../../src/hostagent/instance/disk/follow-image.ts';
+import { findImageUpdate } from '../../../../src/hostagent/erasure/follow-image.ts';
 
 describe('hostagent/instance: findUpdate', () => {
   const follows = { rebuildOnImageUpdate: true };

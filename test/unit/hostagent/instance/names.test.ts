@@ -4,14 +4,14 @@ import {
   instanceHostName,
   parseInstanceHostName,
   volumeName,
-} from '../../../../src/hostagent/instance/names.ts';
+} from '../../../../src/hostagent/shared/instance-names.ts';
 import {
   gatewayHwaddr,
   networkInterfaceName,
   networkLabel,
-} from '../../../../src/hostagent/network/names.ts';
+} from '../../../../src/hostagent/shared/network-names.ts';
 
-describe('hostagent/instance/names', () => {
+describe('hostagent/shared/instance-names', () => {
   it('parses the names that it generates', () => {
     const name = { namespace: 'team-a', name: 'web.1' };
     assert.deepEqual(parseInstanceHostName(instanceHostName(name.namespace, name.name)), name);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { silentLogger } from '../../../../src/base/logger.ts';
 import type { InstanceObservation, InstanceStep } from '../../../../src/hostagent/instance/driver.ts';
-import { listStopOrders, stopInstances } from '../../../../src/hostagent/instance/stop-instances.ts';
+import { listStopOrders, stopInstances } from '../../../../src/hostagent/agents/instance/stop-instances.ts';
 import { buildInstance, buildProfile, neverAborted } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
-describe('hostagent/instance/stop-instances', () => {
+describe('hostagent/agents/instance/stop-instances', () => {
   it('stops instances in reverse boot order, and kills those that time out', async () => {
     const clock = new FakeClock();
     const log: string[] = [];

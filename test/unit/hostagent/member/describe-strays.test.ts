@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createStrayList } from '../../../../src/hostagent/instance/strays/stray-list.ts';
-import { describeStrays } from '../../../../src/hostagent/member/describe-strays.ts';
+import { describeStrays } from '../../../../src/hostagent/shared/describe-strays.ts';
 import { buildCondition } from '../../../support/build-objects.ts';
 
 describe('hostagent/member: the condition Strays after a recovery', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { setImmediate as settle } from 'node:timers/promises';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
-import { IncomingMoveJobs } from '../../../../src/hostagent/move/arrivals.ts';
+import { IncomingMoveJobs } from '../../../../src/hostagent/shared/arrivals.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
-describe('hostagent/move/arrivals', () => {
+describe('hostagent/shared/arrivals', () => {
   const cases = [
     ['gets over a source that is restarted', new Error('refused'), 5, 30_000, 'done'],
     ['keeps trying for a while', new Error('refused'), Infinity, 50_000, 'working'],

@@ -17,7 +17,7 @@ const nicOf = (spec: Spec, nic: Nic = {}, isMachine = false) =>
     type: isMachine ? 'virtual-machine' : 'container',
   });
 
-describe('hostagent/network/parent/describe-nic', () => {
+describe('hostagent/device/describe-nic', () => {
   const cases: readonly (readonly [Spec, Nic, RegExp | 'direct' | 'paired', isMachine?: true])[] = [
     [{ type: 'macvlan' }, {}, 'paired'],
     [{ type: 'macvlan', ...open }, {}, 'direct'],

@@ -9,7 +9,7 @@ import {
   type NetworkAgentDeps,
   type NetworkRecord,
 } from '../../../../src/hostagent/network/network-agent.ts';
-import { createSimNetworkDriver } from '../../../../src/hostagent/network/sim/sim-network-driver.ts';
+import { createSimNetworkDriver } from '../../../../src/hostagent/sim/sim-network-driver.ts';
 import type { SimHost, SimStore } from '../../../../src/hostagent/sim/sim-state.ts';
 import { buildCondition, buildNetwork, neverAborted } from '../../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';

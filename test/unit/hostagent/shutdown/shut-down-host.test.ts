@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../../../src/base/clock.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
-import { buildHostAgentPaths, type HostAgentPaths } from '../../../../src/hostagent/host-agent-paths.ts';
-import { createInstanceRecords } from '../../../../src/hostagent/instance/instance-records.ts';
-import { defaultStopOrder } from '../../../../src/hostagent/instance/stop-instances.ts';
-import { createRecordStore } from '../../../../src/hostagent/record-store.ts';
+import {
+  buildHostAgentPaths,
+  type HostAgentPaths,
+} from '../../../../src/hostagent/shared/host-agent-paths.ts';
+import { createInstanceRecords } from '../../../../src/hostagent/storage/instance-records.ts';
+import { defaultStopOrder } from '../../../../src/hostagent/agents/instance/stop-instances.ts';
+import { createRecordStore } from '../../../../src/hostagent/shared/record-store.ts';
 import { shutDownHost } from '../../../../src/hostagent/shutdown/shut-down-host.ts';
 import { writeStopOrders } from '../../../../src/hostagent/shutdown/stop-order-file.ts';
 import type { StorageDriver } from '../../../../src/hostagent/storage/driver.ts';

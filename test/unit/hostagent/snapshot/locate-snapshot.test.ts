@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
-import { locateSnapshot } from '../../../../src/hostagent/snapshot/locate-snapshot.ts';
+import { locateSnapshot } from '../../../../src/hostagent/storage/locate-snapshot.ts';
 
 const longest = { namespace: 'n'.repeat(63), instance: 'i'.repeat(63), snapshot: 's'.repeat(253) };
 
@@ -15,7 +15,7 @@ function locate({ namespace, instance, snapshot }: typeof longest, uid: string) 
   return locateSnapshot(object) ?? assert.fail();
 }
 
-describe('hostagent/snapshot/locate-snapshot', () => {
+describe('hostagent/storage/locate-snapshot', () => {
   it('gives the snapshot a readable name on disk', () => {
     const { snapshot } = locate({ namespace: 'blue', instance: 'web', snapshot: 'web.before' }, 'a');
     assert.match(snapshot, /^web\.before_[0-9a-f]{12}$/);

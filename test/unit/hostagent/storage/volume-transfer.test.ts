@@ -5,11 +5,11 @@ import {
   namePartlyReceivedEntry,
   nameSentBaseCopy,
   createStreamTag,
-} from '../../../../src/hostagent/transfer/transfer-entries.ts';
-import { parseCall, readOffer } from '../../../../src/hostagent/transfer/volume-transfer.ts';
+} from '../../../../src/hostagent/storage/transfer/transfer-entries.ts';
+import { parseCall, readOffer } from '../../../../src/hostagent/storage/transfer/volume-transfer.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 
-describe('hostagent/transfer/volume-transfer', () => {
+describe('hostagent/storage/transfer/volume-transfer', () => {
   for (const name of ['../other', 'a/b', 'a@b', '.streams', '-rf', '', '*', 'a\n', 7]) {
     it(`refuses ${JSON.stringify(name)} as a name, from either side`, async () => {
       for (const field of ['snapshot', 'tag', 'parent']) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { findPendingRestore } from '../../../../src/hostagent/instance/disk/restore-disk.ts';
-import { lastRestoreOf } from '../../../../src/hostagent/volume/restore-volume.ts';
+import { findPendingRestore } from '../../../../src/hostagent/erasure/restore-disk.ts';
+import { lastRestoreOf } from '../../../../src/hostagent/agents/volume/restore-volume.ts';
 
 describe('hostagent/volume: a restore that was done', () => {
   const older = { snapshot: 'monday' };

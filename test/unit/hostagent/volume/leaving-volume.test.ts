@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import type { Move } from '../../../../src/api/placement/move.ts';
-import { watchInstanceReferences } from '../../../../src/hostagent/watch-instance-references.ts';
-import { createInformers, type AgentInformers } from '../../../../src/hostagent/informers.ts';
+import { watchInstanceReferences } from '../../../../src/hostagent/loops/watch-instance-references.ts';
+import { createInformers, type AgentInformers } from '../../../../src/hostagent/shared/informers.ts';
 import type { InstanceDriver } from '../../../../src/hostagent/instance/driver.ts';
 import { createReferenceLookup } from '../../../../src/hostagent/instance/spec/create-reference-lookup.ts';
 import { requireExclusiveVolumeUse } from '../../../../src/hostagent/move/carried-volumes.ts';

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { StorageVolume } from '../../../../src/api/generated/storage-volume.ts';
-import { createVolumeAgent, type VolumeAgentDeps } from '../../../../src/hostagent/volume/volume-agent.ts';
-import type { VolumeRecord } from '../../../../src/hostagent/volume/volume-record.ts';
+import {
+  createVolumeAgent,
+  type VolumeAgentDeps,
+} from '../../../../src/hostagent/agents/volume/volume-agent.ts';
+import type { VolumeRecord } from '../../../../src/hostagent/storage/volume-record.ts';
 import { buildCondition, buildPool, buildVolume, neverAborted } from '../../../support/build-objects.ts';
 
 /** A member that has the volume `data` in its pool. */
@@ -41,7 +44,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
   return { deps, host, pass, volume };
 }
 
-describe('hostagent/volume/volume-agent', () => {
+describe('hostagent/agents/volume/volume-agent', () => {
   const made = { pool: 'local', isMade: true };
 
   it('waits for a pool that is being created, without reporting a failure', async () => {

@@ -1,5 +1,5 @@
 import type { IdRange } from '../../../../api/instance/raw-idmap.ts';
-import type { IdMap } from '../../../id-map.ts';
+import type { IdMap } from '../../../exec/id-map.ts';
 
 /** The whole map of an unprivileged container, in ascending order: its own IDs, except where `hostIds` replace them. */
 export function listIdRanges({ base, count }: IdMap, hostIds: readonly IdRange[] = []): readonly IdRange[] {

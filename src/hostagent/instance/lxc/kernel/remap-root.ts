@@ -4,7 +4,7 @@ import type { IdRange } from '../../../../api/instance/raw-idmap.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { replaceFile } from '../../../../base/replace-file.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import type { IdMap } from '../../../id-map.ts';
+import type { IdMap } from '../../../exec/id-map.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { hotplugStderrFile } from '../lxc-tools.ts';
 import { plugProgram } from '../plug-devices.ts';

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { DeviceSpec, NicSpec, DeviceNodeSpec, TpmSpec } from '../../../device/driver.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import { createRecordStore } from '../../../record-store.ts';
+import { createRecordStore } from '../../../shared/record-store.ts';
 import type { NicPciSlots } from '../machine-shape.ts';
 import type { MachineStart } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';

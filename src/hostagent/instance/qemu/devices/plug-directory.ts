@@ -5,7 +5,7 @@ import type { DirectorySpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { readText } from '../../../exec/read-text.ts';
-import { findHostPathLedger } from '../../../host-paths.ts';
+import { findHostPathLedger } from '../../../shared/host-paths.ts';
 import { hasQomChild, ignoreAlreadyRemoved } from '../change-machine.ts';
 import { virtiofsTagOf } from '../guest/guest-mounts.ts';
 import { findJailDirectory } from '../find-jail.ts';

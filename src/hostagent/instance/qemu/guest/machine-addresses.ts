@@ -5,7 +5,7 @@ import type { NicSpec } from '../../../device/driver.ts';
 import { listDirectory } from '../../../exec/list-directory.ts';
 import { readText } from '../../../exec/read-text.ts';
 import { leasesFile, parseLeases } from '../../../network/bridge/dnsmasq-config.ts';
-import { networkInterfaceName } from '../../../network/names.ts';
+import { networkInterfaceName } from '../../../shared/network-names.ts';
 import type { InstanceAddress } from '../../driver.ts';
 
 const maxLines = 256;

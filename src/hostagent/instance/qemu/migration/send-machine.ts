@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline, type Deadline } from '../../../../base/deadline.ts';
 import { raceWithAbort } from '../../../../base/race-with-abort.ts';
-import type { ReportProgress } from '../../../jobs.ts';
+import type { ReportProgress } from '../../../shared/jobs.ts';
 import type { LiveMigrationTarget } from '../../driver.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { MachineTools } from '../machine-tools.ts';

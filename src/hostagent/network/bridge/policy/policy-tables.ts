@@ -1,8 +1,14 @@
 import type { CompiledForward } from '../../../../api/policy/forwards.ts';
 import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
-import { digestChainPrefix, dropTable } from '../../nft-table.ts';
-import { ipFamilyOf, formatChainHook, matchPorts, buildSetMatchRule, type Chains } from '../../nft-syntax.ts';
+import { digestChainPrefix, dropTable } from '../../../drift/nft-table.ts';
+import {
+  ipFamilyOf,
+  formatChainHook,
+  matchPorts,
+  buildSetMatchRule,
+  type Chains,
+} from '../../../system/nft-syntax.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';

@@ -10,7 +10,7 @@ import {
   filterByIpFamily,
   buildSetMatchRule,
   type Chains,
-} from '../../nft-syntax.ts';
+} from '../../../system/nft-syntax.ts';
 import { groupChain } from './render-tiers.ts';
 
 interface Guarded extends LocalNic {

@@ -6,7 +6,13 @@ import type {
 } from '../../../../api/policy/compiled-policy.ts';
 import type { NetworkRef } from '../../driver.ts';
 import { digestOf } from '../render-bridge.ts';
-import { ipFamilies, matchPorts, filterByIpFamily, type Chains, type IpFamily } from '../../nft-syntax.ts';
+import {
+  ipFamilies,
+  matchPorts,
+  filterByIpFamily,
+  type Chains,
+  type IpFamily,
+} from '../../../system/nft-syntax.ts';
 
 export interface RenderedTiers {
   readonly chains: Chains;

@@ -1,7 +1,7 @@
 import { HostError } from '../../../exec/host-error.ts';
 import { withUndoOnFailure } from '../../../exec/undo-stack.ts';
-import { receiveTree } from '../../../transfer/receive-tree.ts';
-import { sendTree } from '../../../transfer/send-tree.ts';
+import { receiveTree } from '../../transfer/receive-tree.ts';
+import { sendTree } from '../../transfer/send-tree.ts';
 import { flushStep } from '../../content/flush-step.ts';
 import { waitForRelease } from '../../release-space.ts';
 import { ignoreMatchingError } from '../ceph-tools.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseStartTicks } from '../../../../../src/hostagent/exec/process-identity.ts';
-import { parseIdMap } from '../../../../../src/hostagent/id-map.ts';
+import { parseIdMap } from '../../../../../src/hostagent/exec/id-map.ts';
 import {
   parseCgroupDirectories,
   parseCgroupRoots,
@@ -111,7 +111,7 @@ describe('hostagent/instance/lxc parsers', () => {
   }
 });
 
-describe('hostagent/id-map', () => {
+describe('hostagent/exec/id-map', () => {
   const own = 'alice:100000:65536\nroot:1000000:1000000000\n';
   it('uses the ID range that root has in both /etc/subuid and /etc/subgid', () => {
     assert.deepEqual(parseIdMap(own, 'root:1000000:65536\n'), { base: 1_000_000, count: 65_536 });
