@@ -86,13 +86,9 @@ describe("a member's state", () => {
     );
     assert.deepEqual(
       readers.map(({ file }) => file),
-      [
-        'cloud/remove',
-        'cloud/survey',
-        'cluster/maintenance',
-        'cluster/rename',
-        'cluster/rotate-authority',
-      ].map((name) => `src/cli/${name}.ts`),
+      ['cloud/remove', 'cloud/survey', 'cluster/rename', 'cluster/rotate-authority'].map(
+        (name) => `src/cli/${name}.ts`,
+      ),
     );
   });
 });

@@ -47,14 +47,14 @@ describe('controllers/run-steps', () => {
     assert.deepEqual(said(), ['A True A "" 02-02 4', 'B False Idle "nobody" 02-02 4']);
   });
 
-  it('stops at the first unfinished step, and leaves the conditions of later steps unchanged', async () => {
+  it('stops at the first unfinished step, and keeps the verdicts of later steps for the new generation', async () => {
     const { result, said } = run([step('B', blocked), step('A', settled)], [old]);
     assert.deepEqual((await result).unsettled, { status: 'False', reason: 'Missing', message: 'no pool' });
     assert.deepEqual(
       (await result).changed.map(({ isProblem, condition }) => [condition.type, isProblem]),
       [['B', true]],
     );
-    assert.deepEqual(said(), ['A True A "" 01-01 -', 'B False Missing "no pool" 02-02 4']);
+    assert.deepEqual(said(), ['A True A "" 01-01 4', 'B False Missing "no pool" 02-02 4']);
   });
 
   it("passes on a step's requeue delay", async () => {
