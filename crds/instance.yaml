@@ -179,6 +179,13 @@ spec:
                     Deletes the instance, with its root disk and snapshots, when it is stopped, shuts itself down, or its host
                     reboots. A restart, a move or an evacuation does not delete it. Default false. LXD: ephemeral.
                   type: boolean
+                expiresAt:
+                  description: >-
+                    When the instance is deleted, as if by a user, unless it is protected from deletion. Copies, exports and restores
+                    do not inherit it. An earlier time needs the permission to delete. Default: never, or what the Restriction's
+                    maxLifetimeSeconds allows. Requires feature level 7.
+                  type: string
+                  format: date-time
                 hold:
                   description: >-
                     Internal. Set by a Transfer, "muster adopt" or "lxc copy". It keeps the instance stopped, regardless of running, while
@@ -3014,7 +3021,7 @@ spec:
                       type: string
                       x-muster-ref: none
                 exit:
-                  description: The exit after which boot.restartPolicy left the instance stopped. Absent once it runs again.
+                  description: The exit after which boot.restartPolicy left the instance stopped, or that ended an ephemeral one. Absent once it runs again.
                   type: object
                   required: [id]
                   properties:

@@ -155,6 +155,13 @@ spec:
                   type: integer
                   format: int32
                   minimum: 10
+                maxLifetimeSeconds:
+                  description: >-
+                    The longest time from an instance's creation to its spec.expiresAt. A new instance without that field gets this
+                    lifetime, and none may be protected from deletion. Default: no limit. Requires feature level 7.
+                  type: integer
+                  format: int32
+                  minimum: 1
             status:
               description: What the controllers report.
               type: object

@@ -79,6 +79,7 @@ fields:
       BackupSchedule: [spec.suspend]
       Cluster: [spec.shutdown, spec.upgrade, spec.upgradeHold]
       GitRepository: [spec.suspend]
+      Instance: [spec.expiresAt]
       Member: [spec.address, spec.evacuation.remove, 'metadata.annotations[muster.dev/assume-no-strays]']
       Replicator: [spec.schedule, 'metadata.annotations[muster.dev/schedule-before-restore]']
 
@@ -275,7 +276,7 @@ recreated:
   - when: its member is removed by force, or its InstanceSet no longer needs it
     kinds: [Instance]
   - when: it expires. It comes back without content, and stays.
-    kinds: [Image, Snapshot]
+    kinds: [Image, Instance, Snapshot]
   - when: the Operation, Transfer or restore that created it has failed or ended
     kinds: ['*']
   - when: its owner, its namespace or its CRD is deleted

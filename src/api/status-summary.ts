@@ -1,7 +1,7 @@
 import type { Event } from './builtin.ts';
 import { isMemberFailing, isWaitingForHost, memberStateOf } from './cluster/member-state.ts';
 import { findCondition, isTrue, clockCondition, degradedCondition } from './conditions.ts';
-import { createdExpiredReason } from './declared/expired.ts';
+import { createdExpiredReason, isKeptExpired } from './declared/expired.ts';
 import type { Instance } from './generated/instance.ts';
 import type { Member } from './generated/member.ts';
 import type { Network } from './generated/network.ts';
@@ -148,6 +148,7 @@ function evaluateConditions(conditions: Condition[]): StatusSummary {
 function evaluateInstance(instance: Instance): StatusSummary {
   const { state: word = 'Pending', move, conditions = [] } = instance.status ?? {};
   const { tone, reason } = evaluateConditions(conditions);
+  if (isKeptExpired(instance)) return { tone: 'idle', word: 'Expired', reason };
   if (word === 'Error' || word === 'Unknown' || tone === 'bad') return { tone: 'bad', word, reason };
   const moveFailure = findMoveFailure(instance);
   const trouble =

@@ -4,6 +4,7 @@ import { type Http2SecureServer, createSecureServer } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { auditEvents } from '../api/access/audit.ts';
+import { policyViolations } from '../api/access/admission-policy.ts';
 import { permissions } from '../api/access/permissions.ts';
 import { usages } from '../api/cluster/usage-sample.ts';
 import { readPeerCertificate, type PeerCertificateSource } from '../base/net/read-peer-certificate.ts';
@@ -43,6 +44,7 @@ import { createApiMetrics } from './metrics/api-metrics.ts';
 import type { Planner } from './planner.ts';
 import { createAuditQuery, type OtherMembersClient } from './queries/audit-events.ts';
 import { createPermissionsQuery } from './queries/permissions.ts';
+import { createPolicyViolationsQuery } from './queries/policy-violations.ts';
 import { createUsagesQuery, type ReadSamples } from './queries/usages.ts';
 import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
@@ -349,6 +351,7 @@ function buildShared(
     queries: new Map([
       [auditEvents.plural, createAuditQuery(asking)],
       [permissions.plural, createPermissionsQuery(asking)],
+      [policyViolations.plural, createPolicyViolationsQuery(asking)],
       [usages.plural, createUsagesQuery(asking)],
     ]),
     signCertificate: deps.signCertificate,

@@ -59,6 +59,7 @@ import { createDatabaseView, type DatabaseControl } from './views/database-view.
 import { createClusterView } from './views/cluster-view.ts';
 import { createOperationController, type OperationTools } from './operation.ts';
 import { createSpecRequestController } from './spec-requests.ts';
+import { createExpiredInstancesController } from './expired-instances.ts';
 import { createEphemeralInstancesController } from './ephemeral-instances.ts';
 import { createSurvivalController } from './healing/survival.ts';
 
@@ -147,9 +148,10 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createClusterGroupController(clusterView, tools),
     createPlacementGroupController(clusterView, tools),
     createRestrictionController(clusterView, tools),
-    createInstanceController(clusterView, tools),
+    createInstanceController(clusterView, { ...tools, clusterApi }),
     createInstanceSetController(clusterView, clusterApi, tools, isColdStart),
     createEphemeralInstancesController(informers.instances, clusterApi, tools),
+    createExpiredInstancesController(informers.instances, tools),
     createRenameController(clusterView, clusterApi, tools),
     createClaimController(clusterView, tools),
     createOperationController(informers, { ...deps, events }),

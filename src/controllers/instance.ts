@@ -8,7 +8,7 @@ import { isRenamedFrom } from '../api/placement/is-renamed-from.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { formatKey, keyInNamespaceOf, keyOf, parseKey } from '../api/resource.ts';
-import type { Clock } from '../base/clock.ts';
+import { nowLowerBound, type Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import {
@@ -40,6 +40,11 @@ import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { debouncedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { affectsDependents, hasSpecChanged } from '../runtime/what-changed.ts';
+import type { Draft } from '../reconcilers/draft.ts';
+import { keepExpiredStep } from '../reconcilers/keep-expired-step.ts';
+import type { Step } from '../reconcilers/step.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { readIsDeclared } from './read-is-declared.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listVolumesCopiedOnMove } from './views/carried-volumes.ts';
 import { enqueueOnCapacityChange } from './views/enqueue-on-capacity-change.ts';
@@ -62,11 +67,20 @@ export type InstanceDeps = DeletionDeps &
   ResolveReferencesDeps &
   RenameTargetDeps;
 
-export function createInstanceController(clusterView: ClusterView, tools: ControllerTools): Controller {
+export function createInstanceController(
+  clusterView: ClusterView,
+  tools: ControllerTools & { readonly clusterApi: ClusterApi },
+): Controller {
   const { informers, assumed } = clusterView;
   const { instances, images, profiles, storagePools, networks, placementGroups } = informers;
   const { clusters, clusterGroups, snapshots, storageVolumes } = informers;
   const { clock } = tools;
+  const keepExpired: Step<Draft<Instance>, unknown> = {
+    run(draft, _deps, signal) {
+      const isDeclared = (until: AbortSignal) => readIsDeclared(tools.clusterApi, resource, draft, until);
+      return keepExpiredStep.run(draft, { nowMs: () => nowLowerBound(clock), isDeclared }, signal);
+    },
+  };
   return createController<Instance, InstanceDeps>(
     {
       resource,
@@ -74,6 +88,7 @@ export function createInstanceController(clusterView: ClusterView, tools: Contro
       isWrittenInBulk: true,
       metadataSteps: [instanceFinalizerStep, unpinFromRemovedMemberStep],
       statusSteps: [
+        keepExpired,
         moveStep,
         resolveReferencesStep,
         placeRenameTargetStep,

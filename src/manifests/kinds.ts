@@ -1,3 +1,4 @@
+import { admissionPolicies, admissionPolicyBindings } from '../api/access/admission-policy.ts';
 import * as builtin from '../api/builtin.ts';
 import * as generated from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -23,7 +24,12 @@ export interface KindResolver {
   including(coming: readonly AnyResource[]): KindResolver;
 }
 
-const known: readonly AnyResource[] = [...Object.values(builtin), ...Object.values(generated)];
+const known: readonly AnyResource[] = [
+  ...Object.values(builtin),
+  ...Object.values(generated),
+  admissionPolicies,
+  admissionPolicyBindings,
+];
 
 /** A CustomResourceDefinition, which need not have been validated. */
 export type KindDefinition = KubernetesObject & { readonly spec?: unknown };

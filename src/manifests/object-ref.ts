@@ -42,6 +42,8 @@ const order = [
   'LimitRange',
   'Secret',
   'ConfigMap',
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionPolicyBinding',
   'ClusterGroup',
   'StoragePool',
   'StorageVolume',

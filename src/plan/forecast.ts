@@ -7,6 +7,7 @@ import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { assumeReady } from './effects/assume-ready.ts';
 import { ControllerForecast } from './effects/controllers.ts';
 import { forecastCascadingDeletions } from './effects/deletions.ts';
+import { forecastExpiry } from './effects/expiry.ts';
 import { listDependentInstances } from './effects/followers.ts';
 import { forecastNamespaceNameReuse } from './effects/former-namespaces.ts';
 import { forecastForwardEffects } from './effects/forwards.ts';
@@ -103,6 +104,7 @@ export function forecastGroups(scenario: Scenario, clock: Clock): void {
 
 /** Records only what puts data at risk. */
 export function forecastRisks(scenario: Scenario, clock: Clock): void {
+  forecastExpiry(scenario);
   forecastProtectionLoss(scenario);
   forecastLiftedLimits(scenario);
   forecastSubvolumeLoss(scenario);

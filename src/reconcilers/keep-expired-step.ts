@@ -1,6 +1,7 @@
 import type { ObjectWithConditions } from '../api/conditions.ts';
 import { describeKeptExpired, expiredCondition, isKeptExpired } from '../api/declared/expired.ts';
 import type { Image } from '../api/generated/image.ts';
+import type { Instance } from '../api/generated/instance.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { Draft } from './draft.ts';
 import { blocked, settled, type Step } from './step.ts';
@@ -14,7 +15,7 @@ export interface KeepExpiredDeps {
 }
 
 /** Ends the reconcile of an object that a manifest created after its expiry, until it has a later one or no manifest. */
-export const keepExpiredStep: Step<Draft<Image | Snapshot>, KeepExpiredDeps> = {
+export const keepExpiredStep: Step<Draft<Image | Instance | Snapshot>, KeepExpiredDeps> = {
   async run(draft, { nowMs, isDeclared, isNeeded }, signal) {
     if (!isKeptExpired(draft)) return settled;
     const { kind, metadata, spec, status } = draft;

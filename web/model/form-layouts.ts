@@ -122,6 +122,7 @@ export const instanceLayout: Layout = {
     spec('boot.autostart', 'Start with the host', 'If it was running', ''),
     spec('boot.restartPolicy', 'Restart policy', 'Always', 'Whether it is restarted after it exits.'),
     spec('ephemeral', 'Ephemeral', false, 'Deletes the instance when it stops.'),
+    spec('expiresAt', 'Expires at', 'Never', 'Deletes the instance at this time.'),
     vm(spec('boot.firmware', 'Firmware', 'UEFI', '')),
     vm(spec('guestOS', 'Guest OS', 'From the image', 'Windows gets SATA CD drives and a local-time clock.')),
     vm(

@@ -57,6 +57,7 @@ function describeRestrictions(allowed: readonly RestrictionSpec[]): readonly Fac
   const all: readonly Readonly<Record<string, unknown>>[] = allowed.map((one) => ({ ...one }));
   const forbidden = Object.entries(flags).filter(([flag]) => all.some((one) => one[flag] !== true));
   const intervals = allowed.flatMap(({ standbyEverySeconds }) => standbyEverySeconds ?? []);
+  const lifetimes = allowed.flatMap(({ maxLifetimeSeconds }) => maxLifetimeSeconds ?? []);
   return [
     ...Object.entries(lists).map(([field, label]): Fact => {
       const [first, ...others] = all.map((one) => one[field]).filter(Array.isArray);
@@ -64,6 +65,7 @@ function describeRestrictions(allowed: readonly RestrictionSpec[]): readonly Fac
       return [`${label} allowed`, common === undefined ? '' : common.join(', ') || 'None'];
     }),
     ['Standby copies', intervals.length === 0 ? '' : `At most every ${Math.max(...intervals)} s`],
+    ['Lifetime', lifetimes.length === 0 ? '' : `At most ${Math.min(...lifetimes)} s`],
     ['Not allowed', forbidden.map(([, words]) => words).join(', ')],
   ];
 }

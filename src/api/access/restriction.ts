@@ -30,8 +30,11 @@ type Settings = Pick<
   InstanceSpec,
   'boot' | 'devices' | 'linux' | 'raw' | 'resources' | 'security' | 'snapshots'
 >;
-type Flag = Exclude<keyof RestrictionSpec, List | 'standbyEverySeconds'>;
+type Flag = Exclude<keyof RestrictionSpec, List | 'maxLifetimeSeconds' | 'standbyEverySeconds'>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
+
+// A client computes the expiry from a duration, by its own clock.
+const clientClockToleranceMs = 60_000;
 
 // By kind. Each object has already been validated against the schema of its kind.
 const finders: Readonly<
@@ -39,7 +42,10 @@ const finders: Readonly<
 > = {
   Image: ({ spec }: Image, { allowed }) =>
     flag(allowed, 'backups', spec.source.snapshot, 'spec.source.snapshot'),
-  Instance: ({ spec }: Instance, evaluate) => evaluateInstance(spec, evaluate),
+  Instance: (instance: Instance, evaluate) => [
+    ...evaluateInstance(instance.spec, evaluate),
+    ...evaluateLifetime(instance, evaluate.allowed),
+  ],
   InstanceSet: ({ spec }: InstanceSet, evaluate) => [
     ...evaluateInstance(spec.template.spec, evaluate),
     ...flag(
@@ -74,6 +80,7 @@ export function findViolations(object: KubernetesObject, evaluate: RestrictionCo
 /** Describes the violating setting, and what the Restriction allows. */
 export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
   const value = withRestrictionDefaults(allowed)[rule];
+  if (rule === 'maxLifetimeSeconds') return `${asked} (${rule} is ${allowed[rule]})`;
   if (typeof value === 'number') return `${asked} (${rule} requires at least ${value})`;
   return Array.isArray(value)
     ? `${asked} (allowed ${rule}: ${value.join(', ') || 'none'})`
@@ -109,6 +116,20 @@ function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): rea
   ];
 }
 
+function evaluateLifetime(
+  { metadata, spec: { expiresAt } }: Instance,
+  allowed: RestrictionSpec,
+): readonly Violation[] {
+  const { maxLifetimeSeconds } = allowed;
+  if (maxLifetimeSeconds === undefined) return [];
+  const rule = 'maxLifetimeSeconds';
+  if (expiresAt === undefined) return [{ rule, asked: 'an instance without spec.expiresAt' }];
+  const lifetimeMs = Date.parse(expiresAt) - Date.parse(metadata.creationTimestamp ?? '');
+  return lifetimeMs > maxLifetimeSeconds * 1_000 + clientClockToleranceMs
+    ? [{ rule, asked: `spec.expiresAt ${expiresAt}`, detail: expiresAt }]
+    : [];
+}
+
 function evaluateStandby(standby: InstanceSpec['standby'], allowed: RestrictionSpec): readonly Violation[] {
   if (standby === undefined) return [];
   const { everySeconds } = standby;
@@ -131,6 +152,10 @@ function evaluateSettings(settings: Settings, allowed: RestrictionSpec): readonl
     ...flag(allowed, 'lowLevel', security?.idmapSize, 'spec.security.idmapSize'),
     ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
     ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
+    // The protection would keep an instance beyond its lifetime.
+    ...(allowed.maxLifetimeSeconds !== undefined && security?.protectedFromDeletion === true
+      ? [{ rule: 'maxLifetimeSeconds', asked: 'spec.security.protectedFromDeletion' } as const]
+      : []),
     ...evaluateKernel(settings, allowed),
     ...Object.entries(devices).flatMap(([name, device]) => evaluateDevice(name, device, allowed)),
     ...evaluateSchedule(snapshots?.schedule, allowed),
@@ -231,11 +256,21 @@ export function withRestrictionDefaults({
   backups = false,
   standby = true,
   standbyEverySeconds,
+  maxLifetimeSeconds,
   devices = ['disk', 'nic', 'tpm'],
   networks,
   pools,
   clusterGroups,
 }: RestrictionSpec) {
   const flags = { privileged, nesting, lowLevel, interception, hostPaths, targets, snapshots, backups };
-  return { ...flags, standby, standbyEverySeconds, devices, networks, pools, clusterGroups };
+  return {
+    ...flags,
+    standby,
+    standbyEverySeconds,
+    maxLifetimeSeconds,
+    devices,
+    networks,
+    pools,
+    clusterGroups,
+  };
 }

@@ -1,7 +1,7 @@
 import { isTrue, type ConditionText, type ObjectWithConditions } from '../conditions.ts';
 
 /**
- * A condition of a Snapshot or Image that a manifest created after its `spec.expiresAt`. Such an object has no content, and
+ * A condition of an Instance, Snapshot or Image that a manifest created after its `spec.expiresAt`. Such an object has no content, and
  * stays, because the manifest would create it again.
  */
 export const expiredCondition = 'Expired';
@@ -17,7 +17,7 @@ export function describeKeptExpired(
   kind: string,
   expiresAt: string,
 ): Pick<ConditionText, 'message' | 'reason'> {
-  const deed = kind === 'Image' ? 'downloaded' : 'taken';
+  const deed = { Image: 'downloaded', Instance: 'created on a member' }[kind] ?? 'taken';
   return {
     reason: createdExpiredReason,
     message: `not ${deed}, because it expired at ${expiresAt}; remove it from its manifest, or set a later spec.expiresAt`,

@@ -39,6 +39,10 @@ export interface InstanceSpec {
    */
   ephemeral?: boolean | undefined;
   /**
+   * When the instance is deleted, as if by a user, unless it is protected from deletion. Copies, exports and restores do not inherit it. An earlier time needs the permission to delete. Default: never, or what the Restriction's maxLifetimeSeconds allows. Requires feature level 7.
+   */
+  expiresAt?: string | undefined;
+  /**
    * Internal. Set by a Transfer, "muster adopt" or "lxc copy". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
    */
   hold?: string | undefined;
@@ -1913,7 +1917,7 @@ export interface InstanceStatusAutostart {
   bootID: string;
 }
 /**
- * The exit after which boot.restartPolicy left the instance stopped. Absent once it runs again.
+ * The exit after which boot.restartPolicy left the instance stopped, or that ended an ephemeral one. Absent once it runs again.
  */
 export interface InstanceStatusExit {
   /**

@@ -80,6 +80,10 @@ export interface RestrictionSpec {
    * The shortest spec.standby.everySeconds that an instance may have. Default: no limit. Requires feature level 7.
    */
   standbyEverySeconds?: number | undefined;
+  /**
+   * The longest time from an instance's creation to its spec.expiresAt. A new instance without that field gets this lifetime, and none may be protected from deletion. Default: no limit. Requires feature level 7.
+   */
+  maxLifetimeSeconds?: number | undefined;
 }
 /**
  * What the controllers report.

@@ -21,7 +21,12 @@ export function buildRenamedInstance(former: Instance, name: string): Instance {
   } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
   const binding = formatSourceBinding(from, former.metadata.uid);
-  const spec = { ...withoutOneShotRequests(former.spec), renamedFrom: from };
+  const { expiresAt } = former.spec;
+  const spec = {
+    ...withoutOneShotRequests(former.spec),
+    ...(expiresAt !== undefined && { expiresAt }),
+    renamedFrom: from,
+  };
   return {
     apiVersion: former.apiVersion,
     kind: former.kind,

@@ -1,6 +1,6 @@
 import type { InstanceDeviceNic, InstanceSpec } from '../generated/instance.ts';
 
-/** Returns the spec without its one-shot requests, which apply to one disk and mean nothing for another instance. */
+/** Returns the spec without its one-shot requests and its expiry, which apply to one disk and mean nothing for another instance. */
 export function withoutOneShotRequests(spec: InstanceSpec): InstanceSpec {
   const {
     from: _from,
@@ -10,6 +10,7 @@ export function withoutOneShotRequests(spec: InstanceSpec): InstanceSpec {
     moveToPool: _moveToPool,
     hold: _hold,
     live: _live,
+    expiresAt: _expiresAt,
     ...kept
   } = spec;
   return kept;

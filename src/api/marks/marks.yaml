@@ -254,6 +254,16 @@ feature-level:
   meaning: >-
     The level of the release that applied it, so that an older leader leaves it unchanged.
 
+exit-code:
+  part: annotation
+  setBy: internal
+  on: Event
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    Of an Event with the reason `Ended`: the exit code of the ephemeral container, if it has exited by itself.
+
 fenced:
   part: annotation
   setBy: user
@@ -777,6 +787,16 @@ shares-profiles:
   restore: drop
   meaning: >-
     `true`: it has copies of the Profiles of `default`.
+
+skip-trash:
+  part: annotation
+  setBy: user
+  on: Namespace
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    `true`: the disks of its deleted instances and volumes are erased at once. Setting it takes the permission to purge its trash.
 
 source:
   part: annotation

@@ -14,6 +14,8 @@ const builtInRules: Readonly<Record<string, RemovalRule>> = {
   'v1 ResourceQuota': { holds: 'limit' },
   'v1 Secret': foreignKeys,
   'v1 ServiceAccount': { holds: 'access', loss: 'its tokens' },
+  'admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy': { holds: 'limit' },
+  'admissionregistration.k8s.io/v1 ValidatingAdmissionPolicyBinding': { holds: 'limit' },
   'apiextensions.k8s.io/v1 CustomResourceDefinition': { holds: 'data', loss: 'the objects of its kind' },
   'coordination.k8s.io/v1 Lease': { holds: 'nothing' },
   [`${rbac} ClusterRole`]: { holds: 'access' },

@@ -15,6 +15,9 @@ export const trashGroupAnnotation = `${musterGroup}/trash-group`;
 export const erasingReason = 'Erasing';
 export const defaultRetentionHours = 24;
 
+/** Of a Namespace, with the value `true`: the disks of its deleted instances and volumes are purged. */
+export const skipTrashAnnotation = 'muster.dev/skip-trash';
+
 /** Returns 0 if the trash is off. */
 export function readRetentionHours(cluster: Cluster | undefined): number {
   return hasFeature(cluster?.status, 'trash') ? (cluster?.spec?.trash?.retentionHours ?? 0) : 0;

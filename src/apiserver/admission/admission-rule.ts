@@ -56,6 +56,9 @@ export interface AdmissionRequest {
   readonly user: User;
   /** Set if the write applies a manifest: the field manager of the tool. */
   readonly declaredBy?: string | undefined;
+  readonly isDryRun?: boolean | undefined;
+  /** Receives Warnings and audit annotations, also if the write is refused. Absent for the server's own writes. */
+  readonly exchange?: Pick<Exchange, 'log' | 'warnings'> | undefined;
   /** The object to store. Absent on delete. */
   readonly object?: JsonObject;
   /** The stored object. Absent on create. */

@@ -43,6 +43,10 @@ import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
 import { admitRbacWrite } from './policy.ts';
 import { admitPoolSize } from './pool-size.ts';
+import { admitExpiry } from './expiry.ts';
+import { admitSkipTrash } from './skip-trash.ts';
+import { admitPolicyParams } from './policy-params.ts';
+import { admitByPolicies } from './validating-policies.ts';
 import { admitProfileLimits } from './profile-limits.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
@@ -113,6 +117,7 @@ const rules: readonly AdmissionRule[] = [
   admitOperation,
   admitCrd,
   admitRbacWrite,
+  admitPolicyParams,
   admitIdentity,
   admitLink,
   admitSession,
@@ -157,6 +162,8 @@ const rules: readonly AdmissionRule[] = [
   markUnacceptedSettings,
   ...objectRules,
   admitEphemeral,
+  admitSkipTrash,
+  admitExpiry,
   admitRestriction,
   admitNewUser,
   // After the rules that would refuse the fields that it sets.
@@ -166,6 +173,8 @@ const rules: readonly AdmissionRule[] = [
   admitCapacity,
   admitPlacedInstance,
   admitNewSnapshot,
+  // Last, so that policies see the object as it will be stored.
+  admitByPolicies,
 ];
 
 /** Runs all rules in order. Each rule sees the object as the previous ones changed it. */

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { admissionPolicies, admissionPolicyBindings } from '../../api/access/admission-policy.ts';
 import { namespaces, resourceQuotas } from '../../api/builtin.ts';
 import { describeMissingLevel } from '../../api/cluster/feature-level.ts';
 import {
@@ -37,6 +38,7 @@ import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, imageBytesResource } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
+import { skipTrashAnnotation } from '../../api/storage/trash.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
@@ -224,6 +226,11 @@ export const gatedFields: readonly GatedField[] = [
   [7, members, 'spec', 'preSharedKeySecret'],
   [7, members, 'status', 'state', /^(Pending|Unreachable)$/],
   [7, clusterLinks, 'spec', 'preSharedKeySecret'],
+  [7, instances, 'spec', 'expiresAt'],
+  [7, restrictions, 'spec', 'maxLifetimeSeconds'],
+  [7, namespaces, 'metadata', 'annotations', skipTrashAnnotation],
+  [7, admissionPolicies],
+  [7, admissionPolicyBindings],
   [7, placementGroups, 'spec', 'autoRepair'],
 ];
 

@@ -89,6 +89,9 @@ function checkTemplate(request: AdmissionRequest, deps: WriteDeps, set: Instance
     ...(replica.spec.renamedFrom === undefined
       ? []
       : [fieldCause.forbidden('spec.renamedFrom', 'an InstanceSet cannot take over an existing instance')]),
+    ...(replica.spec.expiresAt === undefined
+      ? []
+      : [fieldCause.forbidden('spec.expiresAt', 'the set would create an expired replica again')]),
     ...validate(request, deps, instances, replica),
   ].map(({ field = '', ...cause }) => ({
     ...cause,

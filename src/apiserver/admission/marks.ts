@@ -83,7 +83,7 @@ function isRestoring({ store }: WriteDeps, uid: string | undefined): boolean {
 }
 
 /** Returns the field by which the update has a controller delete the object, or delete it sooner. */
-function findDeletingField(
+export function findDeletingField(
   { kind: { served } }: AdmissionRequest,
   stored: JsonObject,
   object: JsonObject,
@@ -96,9 +96,9 @@ function findDeletingField(
   const [held, hold] = read('hold');
   const isDisk = served.plural === instances.plural || served.plural === storageVolumes.plural;
   if (isDisk && hold !== undefined && hold !== held) return 'spec.hold';
-  if (served.plural === instances.plural) return isSwitchedOn('ephemeral') ? 'spec.ephemeral' : undefined;
-  if (served.plural !== snapshots.plural && served.plural !== images.plural) return undefined;
-  if (isSwitchedOn('cached')) return 'spec.cached';
+  if (![instances, snapshots, images].some(({ plural }) => plural === served.plural)) return undefined;
+  const flag = ['ephemeral', 'cached'].find(isSwitchedOn);
+  if (flag !== undefined) return `spec.${flag}`;
   const [beforeMs = 0, afterMs = 0] = read('expiresAt').map((time) =>
     typeof time === 'string' ? Date.parse(time) : Infinity,
   );

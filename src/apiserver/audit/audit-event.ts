@@ -71,9 +71,13 @@ export function buildCascadeDeleteEvent(
   };
 }
 
-function describeDecision({ log: { decision, isDryRun, listChangedFields } }: Exchange): object {
+function describeDecision({
+  log: { decision, isDryRun, listChangedFields, policyAnnotations },
+}: Exchange): object {
   if (decision === undefined) return {};
   const annotations = {
+    // First, so that a policy cannot replace the others.
+    ...policyAnnotations,
     'authorization.k8s.io/decision': decision.isAllowed ? 'allow' : 'forbid',
     'authorization.k8s.io/reason': decision.reason,
     ...(isDryRun === true ? { [dryRunAnnotation]: 'true' } : {}),

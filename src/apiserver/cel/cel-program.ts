@@ -5,7 +5,7 @@ import type { CelValue } from './cel-value.ts';
 import { TypeChecker } from './check-expression.ts';
 import { estimateCost } from './estimate-cost.ts';
 import { evaluate } from './evaluate.ts';
-import { functionTable } from './function-table.ts';
+import { functionTable, type FunctionTable } from './function-table.ts';
 import { parseExpression } from './parse-expression.ts';
 import type { Scope } from './scope.ts';
 
@@ -22,15 +22,16 @@ export interface CelProgram {
 export interface CelOptions {
   readonly wanted?: CelType;
   readonly allowsMixedLiterals?: boolean;
+  readonly functions?: FunctionTable;
 }
 
 /** Throws `CelCompileError`, including when the expression does not have the `wanted` type. */
 export function compileCel(
   source: string,
   variables: Variables,
-  { wanted, allowsMixedLiterals = false }: CelOptions = {},
+  { wanted, allowsMixedLiterals = false, functions = functionTable }: CelOptions = {},
 ): CelProgram {
-  const checker = new TypeChecker({ source, variables, functions: functionTable, allowsMixedLiterals });
+  const checker = new TypeChecker({ source, variables, functions, allowsMixedLiterals });
   const root = checker.check(parseExpression(source));
   const type = checker.resolve(root.type);
   if (wanted !== undefined && formatType(type) !== formatType(wanted) && formatType(type) !== 'dyn') {

@@ -129,7 +129,11 @@ export class TypeChecker implements MacroChecker {
   }
 
   #checkSelect(expression: Kind<'select'>, variables: Variables): TypedNode {
-    const named = typeNames.get(qualifiedName(expression) ?? '');
+    const name = qualifiedName(expression) ?? '';
+    // A variable's name may have a dot, as `authorizer.requestResource` has.
+    if (variables.has(name))
+      return this.#checkName({ kind: 'name', name, offset: expression.offset }, variables);
+    const named = typeNames.get(name);
     if (named !== undefined) {
       return { kind: 'constant', type: { kind: 'type', of: named }, value: new CelTypeValue(named) };
     }

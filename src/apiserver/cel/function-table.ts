@@ -1,5 +1,7 @@
 import { type CelType, celTypes, listOf, mapOf } from './cel-type.ts';
 import { addressOverloads } from './library/addresses.ts';
+import { authorizerOverloads } from './library/authorizer.ts';
+import { byteSizeOverloads } from './library/byte-sizes.ts';
 import { comparisonOverloads } from './library/comparison.ts';
 import { conversionOverloads } from './library/conversion.ts';
 import { formatOverloads } from './library/formats.ts';
@@ -33,6 +35,12 @@ export const functionTable: FunctionTable = Map.groupBy(
     ...urlOverloads,
     ...formatOverloads,
   ],
+  ({ name }) => name,
+);
+
+/** An admission policy may also ask about permissions, and read Muster's sizes. */
+export const policyFunctionTable: FunctionTable = Map.groupBy(
+  [...[...functionTable.values()].flat(), ...authorizerOverloads, ...byteSizeOverloads],
   ({ name }) => name,
 );
 

@@ -38,6 +38,8 @@ export interface RequestLog {
   listChangedFields?: () => readonly string[];
   /** Present if the request is audited. A deletion adds the objects that the garbage collector will delete because of it. */
   dependents?: DependentObject[];
+  /** What admission policies have recorded for the audit log. */
+  policyAnnotations?: Readonly<Record<string, string>>;
   /** Set if the audit policy logs bodies. */
   keepsBody?: boolean;
   requestBody?: Buffer;

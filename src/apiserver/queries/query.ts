@@ -1,3 +1,4 @@
+import { policyViolations } from '../../api/access/admission-policy.ts';
 import { auditEvents } from '../../api/access/audit.ts';
 import { permissions } from '../../api/access/permissions.ts';
 import { apiError } from '../../api/api-error.ts';
@@ -26,7 +27,7 @@ interface NamedResource {
 
 /** The resources that RBAC rules can name although no kind is stored for them. */
 const unstored: readonly NamedResource[] = [
-  ...[auditEvents, permissions, plans, usages].map(({ plural }) => ({
+  ...[auditEvents, permissions, plans, policyViolations, usages].map(({ plural }) => ({
     group: musterGroup,
     resource: plural,
     isNamespaced: plural !== plans.plural,

@@ -1,5 +1,5 @@
 import { formatAgeOf } from '../../api/formats/human-age.ts';
-import { type JsonObject, asObject, asText, isJsonObject } from '../../base/json-object.ts';
+import { type JsonObject, asObject, asText, isJsonObject, valueAt } from '../../base/json-object.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import { type Column, printerColumn } from './column.ts';
 import { compileJsonPath } from '../../api/formats/json-path.ts';
@@ -41,6 +41,16 @@ const columns: Readonly<Record<string, readonly Column[]>> = {
   ],
   '/Namespace': [text('Status', pathCell('.status.phase')), age],
   '/LimitRange': [createdAt],
+  'admissionregistration.k8s.io/ValidatingAdmissionPolicy': [
+    text('Validations', (object) => countItems(valueAt(object, ['spec', 'validations']))),
+    text('ParamKind', pathCell('.spec.paramKind.kind')),
+    age,
+  ],
+  'admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding': [
+    text('PolicyName', pathCell('.spec.policyName')),
+    text('ParamRef', pathCell('.spec.paramRef.name')),
+    age,
+  ],
   '/ResourceQuota': [
     text('Request', (object) => describeQuota(object, (name) => !name.startsWith('limits.'))),
     text('Limit', (object) => describeQuota(object, (name) => name.startsWith('limits.'))),

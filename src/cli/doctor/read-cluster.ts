@@ -75,7 +75,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     lacksQuorum,
     cluster: foundClusters.items.find(({ metadata }) => metadata.name === clusterName),
     members: foundMembers.items,
-    instances: foundInstances.items,
+    instances: foundInstances.items.filter((instance) => !isKeptExpired(instance)),
     sets: sets?.items ?? [],
     placementGroups: groups?.items ?? [],
     networks: nets.items,

@@ -1,3 +1,4 @@
+import { admissionPolicies, admissionPolicyBindings } from '../../api/access/admission-policy.ts';
 import * as builtin from '../../api/builtin.ts';
 import * as ours from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -56,6 +57,8 @@ export const exportRules: readonly ExportRule[] = [
   ),
   rule(ours.instanceSets, 'workloads', 'spec.restartedAt'),
   rule(ours.networkForwards, 'workloads'),
+  rule(admissionPolicies, 'last'),
+  rule(admissionPolicyBindings, 'last'),
   rule(builtin.limitRanges, 'last'),
   rule(builtin.resourceQuotas, 'last'),
   rule(ours.backupSchedules, 'last', 'spec.run', 'spec.drill.run'),

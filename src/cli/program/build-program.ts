@@ -3,6 +3,7 @@ import { readVersion } from '../../base/release-root.ts';
 import { warningPrinter } from '../shared/warning-printer.ts';
 import { addAdoptCommands } from './adopt-commands.ts';
 import { addAuditCommand } from './audit-commands.ts';
+import { addPolicyCommands } from './policy-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addCloudCommands } from './cloud-commands.ts';
@@ -75,6 +76,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addGitCommands(program);
   addRolloutCommands(program);
   addAuthCommands(program);
+  addPolicyCommands(program);
   addAuditCommand(program);
   addUiCommand(program);
   addStrayCommands(program);

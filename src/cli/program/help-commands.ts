@@ -13,7 +13,7 @@ const headings = [
   ['Instance disks:', 'snapshot restore publish export import copy move rename rebuild trash'],
   ['Inside instances:', 'exec shell log console file'],
   ['Resources:', 'project storage volume network image remote profile'],
-  ['Access:', 'auth audit ui kubeconfig'],
+  ['Access:', 'auth policy audit ui kubeconfig'],
   ['Troubleshooting:', 'doctor explain stray support-bundle'],
 ] as const;
 

@@ -107,6 +107,7 @@ function addLaunchCommand(program: Command, name: string, description: string): 
       'the PlacementGroup that spreads it apart from others, or keeps it with them',
     )
     .option('--ephemeral', 'delete it when it stops; also -e, unless NAME=VALUE follows')
+    .option('--expires-in <duration>', 'delete it after this time, such as 30m, 8h or 7d')
     .option('--vm', 'create a virtual machine')
     .option(
       '--empty',

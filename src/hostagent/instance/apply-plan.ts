@@ -199,6 +199,6 @@ async function prepareStart(
     ...planned,
     attachments,
     ...(cloudSeed && { cloudSeed }),
-    ...(restartPolicy !== 'Always' && { recordsExit: true }),
+    ...((restartPolicy !== 'Always' || pass.stored.spec.ephemeral === true) && { recordsExit: true }),
   };
 }

@@ -1,3 +1,8 @@
+import {
+  admissionPolicies,
+  admissionPolicyBindings,
+  policyDeniedCause,
+} from '../../api/access/admission-policy.ts';
 import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
@@ -13,6 +18,13 @@ import {
 import type { PlannedObject } from './plan-commit.ts';
 
 const maxProblems = 50;
+/** After a change of these, or of its parameters, a policy may admit what it denies now. */
+const changesPolicies = [
+  admissionPolicies.plural,
+  admissionPolicyBindings.plural,
+  'configmaps',
+  'namespaces',
+];
 
 /** Dry-runs every object that would be sent, and returns the problems. */
 export async function dryRunCommit(
@@ -50,7 +62,8 @@ function listBrought({ resource: { plural }, object }: PlannedObject): readonly 
   const { namespace = '', name } = object.metadata;
   const kinds = listKindsOfCrd(object).map((kind) => `kind ${formatKind(kind)}`);
   const limits = ['profiles', 'limitranges'].includes(plural) ? [`limits ${namespace}`] : [];
-  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits];
+  const policies = changesPolicies.includes(plural) ? ['policies'] : [];
+  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits, ...policies];
 }
 
 /**
@@ -61,6 +74,7 @@ function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: 
   if (!isApiError(error)) return [];
   const { kind = '', name = '', causes = [] } = error.status.details ?? {};
   if (causes.some(({ reason }) => reason === limitRequiredCause)) return [`limits ${namespace}`];
+  if (causes.some(({ reason }) => reason === policyDeniedCause)) return [`limits ${namespace}`, 'policies'];
   if (causes.some(({ reason }) => reason === 'NamespaceTerminating')) return [`namespaces /${namespace}`];
   if (error.reason !== 'NotFound') return [];
   return [`${kind} /${name}`, `${kind} ${namespace}/${name}`];

@@ -1,5 +1,6 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { isKeptExpired } from '../../api/declared/expired.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
 import { clusters, images, instances, members } from '../../api/generated/resources.ts';
@@ -131,6 +132,7 @@ export class ControllerForecast implements Disposable {
     const scenario = this.#scenario;
     const deps = this.#depsFor(instance);
     const isWritten = scenario.isWritten(instances, instance.metadata);
+    if (isKeptExpired(instance)) return;
     const problem = findReferenceProblem(instance, deps);
     if (problem !== undefined) {
       if (isWritten) scenario.note(instance, { type: 'Blocked', message: problem.message });

@@ -12,6 +12,7 @@ import { indexNeeds } from '../prune/list-needs.ts';
 import type { Scenario } from '../scenario.ts';
 
 const subjects: Readonly<Record<string, string>> = {
+  Cluster: 'the writes that it selects',
   ClusterLink: 'the linked cluster',
   Member: 'its member',
   Namespace: 'its namespace',

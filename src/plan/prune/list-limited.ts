@@ -1,3 +1,4 @@
+import { admissionPolicies, admissionPolicyBindings } from '../../api/access/admission-policy.ts';
 import { limitRanges, namespaces, resourceQuotas } from '../../api/builtin.ts';
 import type { DisruptionBudget, FenceDevice, NetworkACL } from '../../api/generated/kinds.ts';
 import * as kinds from '../../api/generated/resources.ts';
@@ -12,6 +13,10 @@ type Finder = (limit: never, view: StoreView) => readonly KubernetesObject[];
 function listNamespace({ metadata }: KubernetesObject, view: StoreView): readonly KubernetesObject[] {
   const namespace = view.get(namespaces, { name: metadata.namespace ?? '' });
   return namespace === undefined ? [] : [namespace];
+}
+
+function listCluster(_limit: KubernetesObject, view: StoreView): readonly KubernetesObject[] {
+  return view.list(kinds.clusters);
 }
 
 function listSelected(
@@ -32,6 +37,8 @@ function listSelected(
 
 /** By kind. Every kind that declares `holds: limit` has an entry. */
 export const limitFinders: Readonly<Record<string, Finder>> = {
+  [admissionPolicies.kind]: listCluster,
+  [admissionPolicyBindings.kind]: listCluster,
   [resourceQuotas.kind]: listNamespace,
   [limitRanges.kind]: listNamespace,
   [kinds.restrictions.kind]: listNamespace,

@@ -279,8 +279,9 @@ function keepFixed(
   };
   // An instance is often stopped only to be deleted, and an undo must not stop its successor.
   const { running } = request.trashItem !== undefined && wantsRunning(existing.spec) ? existing.spec : spec;
+  const { ephemeral, expiresAt } = existing.spec;
   return {
-    spec: { ...spec, ...fixed, running, ephemeral: existing.spec.ephemeral, ...(security && { security }) },
+    spec: { ...spec, ...fixed, running, ephemeral, expiresAt, ...(security && { security }) },
     notes: [],
   };
 }

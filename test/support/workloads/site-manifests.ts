@@ -104,7 +104,17 @@ function listLimits(): readonly SiteObject[] {
   const lifted = 'pruned after approval';
   const selector = { matchLabels: { app: 'web' } };
   const ingress = { rules: [{ action: 'Allow', from: [{ addressSet: 'office' }] }] };
+  const admission = 'admissionregistration.k8s.io/v1';
+  const rule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'], resources: ['instances'] };
   return [
+    own(lifted, `ValidatingAdmissionPolicy ${admission}`, 'images', {
+      matchConstraints: { resourceRules: [rule] },
+      validations: [{ expression: "object.spec.image == 'busybox'" }],
+    }),
+    own(lifted, `ValidatingAdmissionPolicyBinding ${admission}`, 'images', {
+      policyName: 'images',
+      validationActions: ['Deny'],
+    }),
     own(lifted, 'ResourceQuota v1', 'team', { hard: { memory: '1Gi' } }, shop),
     own(lifted, 'LimitRange v1', 'sizes', { limits: [{ type: 'Container', max: { memory: '2Gi' } }] }, shop),
     own(lifted, 'Restriction', 'default', { clusterGroups: ['gpu', 'default'], snapshots: true }, shop),

@@ -24,7 +24,9 @@ export const quantityOverloads: readonly Overload[] = [
     'isQuantity(string): bool',
     (text: string) => parseQuantity(text) !== undefined,
   ),
-  overload('quantity.sign(): int', ({ nanos }: Quantity) => BigInt(Number(nanos > 0n) - Number(nanos < 0n))),
+  ...['quantity.sign(): int', 'sign(quantity): int'].map((signature) =>
+    overload(signature, ({ nanos }: Quantity) => BigInt(Number(nanos > 0n) - Number(nanos < 0n))),
+  ),
   overload('quantity.isInteger(): bool', ({ nanos }: Quantity) => isInteger(nanos)),
   overload('quantity.asInteger(): int', ({ nanos }: Quantity) => {
     if (isInteger(nanos)) return nanos / scale;

@@ -1,4 +1,5 @@
 import type { ServedKind } from '../served-kind.ts';
+import { admissionPolicyKinds } from './admission-policy.ts';
 import { alwaysEmptyKinds } from './always-empty-kinds.ts';
 import { configMapKind } from './config-map.ts';
 import { customResourceDefinitionKind } from './custom-resource-definition.ts';
@@ -31,5 +32,6 @@ export const builtInKinds: readonly ServedKind[] = [
   secretKind,
   serviceAccountKind,
   ...rbacKinds,
+  ...admissionPolicyKinds,
   ...alwaysEmptyKinds,
 ];

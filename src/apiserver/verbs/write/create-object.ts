@@ -102,7 +102,7 @@ async function insertOnce(
   validateObject(kind, prepared, undefined, exchange.warnings);
   await exchange.pace();
   const admission = { operation: 'create', kind, place, user, declaredBy: writer.manager } as const;
-  const accepted = admitWrite({ ...admission, object: prepared }, deps);
+  const accepted = admitWrite({ ...admission, object: prepared, exchange, isDryRun: options.isDryRun }, deps);
   const {
     object: admitted,
     conditions,

@@ -10,7 +10,7 @@ import {
 import { transferUser } from '../../../api/link/replica.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { clusterName } from '../../../api/names.ts';
-import { deletedByAnnotation, readRetentionHours } from '../../../api/storage/trash.ts';
+import { deletedByAnnotation, readRetentionHours, skipTrashAnnotation } from '../../../api/storage/trash.ts';
 import { asObject, valueAt, type JsonObject } from '../../../base/json-object.ts';
 import type { AdmissionRequest, WriteDeps } from '../../admission/admission-rule.ts';
 import { viewStore } from '../../admission/store-view.ts';
@@ -52,6 +52,8 @@ export function recordDeletion(
     });
   // A disk that a Transfer holds is a redundant copy, so it skips the trash. A linked cluster is not trusted with this.
   const isSpare = user.name === transferUser && valueAt(marked, ['spec', 'hold']) !== undefined;
-  const noted = { by, ...((purge === true || isSpare) && { purge: true }) };
+  const { annotations } = viewStore(store).get(namespaces, { name: namespace })?.metadata ?? {};
+  const isPurged = purge === true || isSpare || annotations?.[skipTrashAnnotation] === 'true';
+  const noted = { by, ...(isPurged && { purge: true }) };
   return { ...marked, status: { ...asObject(marked['status']), deletion: noted } };
 }

@@ -16,6 +16,7 @@ import type { ResourceKind } from '../../registry/resource-kind.ts';
 import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
+import { buildEndedEventWrite } from './ended-event.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { requireStoredObject } from '../object-place.ts';
 import { listDependents } from '../../audit/list-dependents.ts';
@@ -49,7 +50,8 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const { kind, place, options, user, term } = removal;
   const { entry, stored } = requireStoredObject(deps, kind, place);
   checkPreconditions(kind, options, stored);
-  admitDelete({ operation: 'delete', kind, place, user, stored }, deps);
+  const { exchange } = removal;
+  admitDelete({ operation: 'delete', kind, place, user, stored, exchange, isDryRun: options.isDryRun }, deps);
   const tombstone = prepareDeclaredDeletion(deps, removal, stored);
   const marked = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
   const deletion = {
@@ -77,7 +79,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
       deps,
       {
         ...write,
-        companions: tombstone.companions,
+        companions: [...tombstone.companions, ...buildEndedEventWrite(deps, kind, stored)],
         conditions: [{ key: entry.key, revision }, ...tombstone.conditions],
         isDryRun: options.isDryRun,
         term,

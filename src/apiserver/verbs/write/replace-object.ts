@@ -75,6 +75,8 @@ export async function replaceObject(
     stored,
     object: prepared,
     declaredBy: declared.writer.manager,
+    exchange,
+    isDryRun: options.isDryRun,
   };
   const { conditions, companions, ...accepted } = admitWrite({ operation: 'update', ...admission }, deps);
   const admitted = finishDeclaredUpdate(deps, context, declared, { stored, object: accepted.object });
@@ -107,7 +109,7 @@ export async function replaceObject(
   const warnings = await forecastWarnings(deps, user, { exchange, key: entry.key, stored, object });
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
   if (result.kind === 'conflict') {
-    const isShared = companions.some(({ key }) => key === result.key);
+    const isShared = result.key.startsWith('/admission/') || companions.some(({ key }) => key === result.key);
     throw new WriteConflict(conflict(kind, place.name), isShared);
   }
   exchange.log.listChangedFields = () => listWrittenFields(stored, object, subresource);

@@ -1,6 +1,9 @@
 import type { InstanceDevice, InstancePlacement, InstanceSpec } from '../../../api/generated/instance.ts';
 import { translateDevice } from '../../../lxd/translate-device.ts';
 import { readKeyValues } from '../../../lxd/arguments/key-values.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { parseTimeSpanMs } from '../../shared/parse-time-span.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import {
   publishFlagSyntax,
@@ -27,6 +30,7 @@ export interface LaunchOptions {
   readonly empty?: boolean;
   readonly vm?: boolean;
   readonly ephemeral?: boolean;
+  readonly expiresIn?: string;
   /** Whether the instance is started after its creation. False with `--no-start`. */
   readonly start?: boolean;
   /** This and the following options are those of `docker run`. */
@@ -66,10 +70,21 @@ export function buildLaunchSpec(
     image,
     ...(requests.vm === true ? { type: 'virtual-machine' } : {}),
     ...(requests.ephemeral === true && { ephemeral: true }),
+    ...(requests.expiresIn !== undefined && { expiresAt: findExpiry(requests.expiresIn) }),
     ...(requests.start === false ? { running: false } : {}),
     ...(profiles === undefined ? {} : { profiles: [...profiles] }),
     ...(devices.length === 0 ? {} : { devices: Object.fromEntries(devices) }),
   };
+}
+
+function findExpiry(duration: string): string {
+  const ms = parseTimeSpanMs(duration) ?? 0;
+  if (ms === 0)
+    throw new UsageError(
+      `--expires-in: "${duration}" is not a number from 1 to 99999 with one unit, such as 90s, 30m, 8h or 7d`,
+    );
+  // A timestamp has whole seconds, and must not be earlier than asked.
+  return formatTimestamp(systemClock.now() + ms + 999);
 }
 
 function readSettings({ config, env = [], args = [], rebuildOnImageUpdate }: LaunchOptions): InstanceSpec {

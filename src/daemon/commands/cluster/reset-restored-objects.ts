@@ -5,11 +5,13 @@ import {
 } from '../../../api/cluster/restored-repository.ts';
 import { setCondition } from '../../../api/conditions.ts';
 import { isDeclared } from '../../../api/declared/declaring-managers.ts';
+import { isKeptExpired } from '../../../api/declared/expired.ts';
 import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { GitRepository } from '../../../api/generated/git-repository.ts';
 import type { Image } from '../../../api/generated/image.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
 import {
   backupRestores,
@@ -18,6 +20,7 @@ import {
   clusters,
   gitRepositories,
   images,
+  instances,
   replicators,
 } from '../../../api/generated/resources.ts';
 import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
@@ -52,6 +55,7 @@ export function resetRestoredObjects(
     ...revise(gitRepositories, (repository) => suspendRepository(repository, nowMs)),
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
+    ...revise(instances, (instance) => dropPastExpiry(instance, nowMs)),
     ...revise(clusters, endRequests),
     ...abandonOperations(revise, 'restored', nowMs),
     // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet. One from a
@@ -120,6 +124,12 @@ function doubtReport({ status, ...rest }: CephCluster): CephCluster {
 /** Clears the image's list of local copies. A host that still has its copy reports it again at once. */
 function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
+}
+
+/** The new cluster would otherwise delete the instance before anybody has seen it. */
+function dropPastExpiry(instance: Instance, nowMs: number): Instance {
+  const { expiresAt = '', ...spec } = instance.spec;
+  return Date.parse(expiresAt) <= nowMs && !isKeptExpired(instance) ? { ...instance, spec } : instance;
 }
 
 /** The keys of the tunnels go too, because a member may have been removed since the backup. */

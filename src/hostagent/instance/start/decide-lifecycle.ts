@@ -44,16 +44,21 @@ export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Life
   // The boot is forgotten during a shutdown of the cluster, because the hold may be released before the host is back.
   const isTracked =
     (settings.boot.autostart !== undefined || spec.ephemeral === true) && heldForShutdown !== true;
+  const ephemeral = decideEphemeral(instance, facts, { hasRebooted, isKeptStopped });
   return {
     hostBoot: isTracked ? { id: bootId, epoch } : undefined,
     autostart: decideAutostart(instance, facts, hasRebooted),
-    ephemeral: decideEphemeral(instance, facts, { hasRebooted, isKeptStopped }),
-    exit: decideExit(instance, {
-      policy: settings.boot.restartPolicy,
-      seen: facts.exit,
-      isRunning: facts.state === 'Running',
-      isAutostarted: hasRebooted && settings.boot.autostart === true,
-    }),
+    ephemeral,
+    // The last exit of an ephemeral instance is its result.
+    exit:
+      ephemeral === 'Ended'
+        ? (facts.exit ?? instance.status?.exit)
+        : decideExit(instance, {
+            policy: settings.boot.restartPolicy,
+            seen: facts.exit,
+            isRunning: facts.state === 'Running',
+            isAutostarted: hasRebooted && settings.boot.autostart === true,
+          }),
   };
 }
 

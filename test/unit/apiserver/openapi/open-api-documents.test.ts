@@ -54,6 +54,7 @@ describe('apiserver/openapi/open-api-documents', () => {
     const paths = documents.index()['paths'] as Record<string, { serverRelativeURL: string }>;
     assert.deepEqual(Object.keys(paths).toSorted(), [
       'api/v1',
+      'apis/admissionregistration.k8s.io/v1',
       'apis/apiextensions.k8s.io/v1',
       'apis/apps/v1',
       'apis/batch/v1',
