@@ -1,10 +1,16 @@
+import { admissionPolicies, admissionPolicyBindings } from '../../../src/api/access/admission-policy.ts';
 import * as builtin from '../../../src/api/builtin.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
-const resources = Object.values({ ...builtin, ...kinds }) as Resource<KubernetesObject>[];
+const resources = Object.values({
+  ...builtin,
+  ...kinds,
+  admissionPolicies,
+  admissionPolicyBindings,
+}) as Resource<KubernetesObject>[];
 
 export interface Manifest {
   readonly resource: Resource<KubernetesObject>;
