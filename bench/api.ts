@@ -1,5 +1,6 @@
 // `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
 // --peer-only prints the comparison, and writes no page. --sustained-only measures just a minute of creates.
+// --policies-only prints what admission policies cost.
 import { setTimeout as delay } from 'node:timers/promises';
 import { stalledAfterMs } from '../src/api/report-condition.ts';
 import { createNamespaces, fillInstances, type InstanceCall, removeCreated } from './api/instance-load.ts';
@@ -7,6 +8,7 @@ import { type CallFigures, leaderTarget, measureCalls } from './api/measure-call
 import { measureFanOut } from './api/measure-fan-out.ts';
 import { type KubectlFigures, measureKubectl } from './api/measure-kubectl.ts';
 import { measurePeer } from './api/measure-peer.ts';
+import { measurePolicies } from './api/measure-policies.ts';
 import { measureSustained } from './api/measure-sustained.ts';
 import { type MemoryFigures, writeApiReport } from './api/write-report.ts';
 import { startBenchCluster } from './kit/bench-cluster.ts';
@@ -17,6 +19,7 @@ import { waitUntilSettled } from './kit/wait-until-settled.ts';
 const flags = readFlags({
   quick: { type: 'boolean', default: false },
   'sustained-only': { type: 'boolean', default: false },
+  'policies-only': { type: 'boolean', default: false },
   'peer-only': { type: 'boolean', default: false },
 });
 const full = { objects: 10_000, clients: [1, 64], times: { durationMs: 3_000, warmUpMs: 500 } };
@@ -42,10 +45,16 @@ const reads = new Set<InstanceCall>(['get', 'list', 'table']);
 const changes: readonly InstanceCall[] = ['get', 'create', 'create-plain', 'update', 'patch', 'apply'];
 
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:api');
+const turns = { rounds: flags.quick ? 1 : 5, durationMs: times.durationMs };
+if (flags['policies-only']) {
+  report(await measurePolicies(turns, report));
+  process.exit();
+}
 if (!flags['peer-only'] && !flags.quick) await measureSustained(report);
 if (flags['sustained-only']) process.exit();
-const peer = await measurePeer({ rounds: flags.quick ? 1 : 5, durationMs: times.durationMs }, report);
+const peer = await measurePeer(turns, report);
 if (flags['peer-only']) process.exit();
+const policies = await measurePolicies(turns, report);
 await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
 await waitUntilSettled(muster);
 await createNamespaces(await leaderTarget(muster));
@@ -117,7 +126,7 @@ const later = [
   await measure({ what: 'get', call: 'get', clients: 64, run: 'later' }),
 ];
 memory.push(await readMemory('with what was created since'));
-const figures = { peer, calls, lists, later, kubectl, fanOut, memory, operations: done.operations };
+const figures = { peer, policies, calls, lists, later, kubectl, fanOut, memory, operations: done.operations };
 report(`wrote ${await writeApiReport(figures, flags.quick ? 'api-quick' : 'api')}`);
 
 async function measureCommand(command: string, when: string, aim = ''): Promise<KubectlFigures> {

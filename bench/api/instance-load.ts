@@ -28,7 +28,7 @@ function instancesOf(namespace: string): string {
 }
 
 /** Stays unresolved, so that the controllers look at it once and no host starts anything. */
-function buildInstance(name: string, more: object = {}, namespace = benchNamespace): object {
+export function buildInstance(name: string, more: object = {}, namespace = benchNamespace): object {
   return {
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'Instance',
@@ -128,7 +128,7 @@ type Request = readonly [
   accept?: string,
 ];
 
-async function send(session: Http2Session, request: Request, good: readonly number[]): Promise<void> {
+export async function send(session: Http2Session, request: Request, good: readonly number[]): Promise<void> {
   const { code, body } = await exchange(session, request);
   if (!good.includes(code)) throw new Error(`${request[0]} ${request[1]}: ${code} ${body.toString()}`);
 }

@@ -19,6 +19,8 @@ export interface MemoryFigures {
 
 export interface ApiFigures {
   readonly peer: PeerFigures;
+  /** In Markdown. */
+  readonly policies: string;
   readonly calls: readonly CallFigures[];
   readonly lists: readonly CallFigures[];
   readonly later: readonly CallFigures[];
@@ -67,6 +69,10 @@ so the controllers reconcile them but no host starts them. "Wanted" is the targe
 ## Compared with kube-apiserver
 
 ${describePeer(figures.peer)}
+
+## Admission policies
+
+${figures.policies}
 
 ## Single objects
 
