@@ -27,7 +27,8 @@ export interface RequestBudget {
   remaining: number;
 }
 
-type Values = ReadonlyMap<string, CelValue>;
+/** Each run of a policy sets `params` and `variables`, which saves a copy. Runs do not overlap. */
+type Values = Map<string, CelValue>;
 type Result = { readonly value: CelValue; readonly error?: undefined } | { readonly error: string };
 
 // Kubernetes' limits. It grants the second to each binding, and Muster to each request, because one thread serves all.
@@ -132,9 +133,7 @@ class PolicyRun extends CelMap {
     super();
     this.#policy = policy;
     this.#budget = budget;
-    this.#values = new Map(subject)
-      .set('params', dynamicShape.convert(params ?? null))
-      .set('variables', this);
+    this.#values = subject.set('params', dynamicShape.convert(params ?? null)).set('variables', this);
   }
 
   get size(): number {

@@ -71,7 +71,8 @@ export function describeWrite(request: AdmissionRequest, view: StoreView): Polic
     isDryRun: request.isDryRun === true,
     object: expand(request.object),
     oldObject: expand(request.stored),
-    namespaceObject: namespace === undefined ? undefined : toJson(view.get(namespaces, { name: namespace })),
+    namespaceObject:
+      namespace === undefined ? undefined : asObject(view.get(namespaces, { name: namespace })),
   };
 }
 
@@ -141,7 +142,7 @@ export function listImpliedWrites(request: AdmissionRequest, deps: WriteDeps): r
       } as const;
       const subject = describeWrite({ ...request, ...update, object: own, stored: own }, after);
       const oldObject = withProfiles(own, before, namespace);
-      return isDeepStrictEqual(oldObject, subject.object) ? [] : { ...subject, oldObject };
+      return isDeepStrictEqual(oldObject['spec'], subject.object?.['spec']) ? [] : { ...subject, oldObject };
     });
 }
 

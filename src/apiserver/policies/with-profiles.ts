@@ -8,6 +8,17 @@ import type { StoreView } from '../admission/store-view.ts';
 
 /** Returns the instance as policies see it. A missing profile counts as empty, and is checked when it is created. */
 export function withProfiles(object: JsonObject, view: StoreView, namespace: string): JsonObject {
+  let spec: object | undefined;
+  return {
+    ...object,
+    // Few policies read the spec of the old object.
+    get spec() {
+      return (spec ??= expand(object, view, namespace));
+    },
+  };
+}
+
+function expand(object: JsonObject, view: StoreView, namespace: string): object {
   const stored = object as unknown as Instance; // validated before admission
   const instance = { ...stored, metadata: { ...stored.metadata, namespace } };
   const known = instanceProfiles(instance.spec).map((name): Profile => {
@@ -15,5 +26,5 @@ export function withProfiles(object: JsonObject, view: StoreView, namespace: str
     const { spec = {} } = view.get(profiles, { namespace, name }) ?? {};
     return { apiVersion, kind, metadata: { namespace, name }, spec };
   });
-  return { ...object, spec: expandSpec(instance, known) };
+  return expandSpec(instance, known);
 }
