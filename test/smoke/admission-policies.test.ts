@@ -160,7 +160,7 @@ describe('smoke: a policy holds on every way in', function () {
     const matchConstraints = { resourceRules: [buildRule('profiles')] };
     const policy = buildPolicy('coming', { matchConstraints, validations: [{ expression: 'false' }] });
     const file = await save('coming.json', policy, buildBinding('coming'), {
-      ...buildInstance('new'),
+      ...buildInstance('planned'),
       kind: 'Profile',
       spec: {},
     });
