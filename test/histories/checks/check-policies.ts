@@ -102,6 +102,8 @@ function checkCounts(recording: Recording): readonly Violation[] {
       ];
     if (before === undefined || !isAvailable(before) || after?.status?.claim?.action !== 'Evacuate')
       return [];
+    // maintenance.md: a budget does not block a stop, which the same commit may have asked for.
+    if (after.spec.running === false) return [];
     const sinceMs = atMs - (recording.isCalm(atMs - recoveryMs, atMs) ? 1_000 : recoveryMs);
     const hasOther = [...availableMs].some(([other, lastMs]) => other !== name && lastMs >= sinceMs);
     return hasOther

@@ -17,6 +17,9 @@ import { applyObject, toManifest } from './apply-object.ts';
 const refusal =
   /^muster: .*(is forbidden|is invalid|not found|already exists|is running|does not contain|would undo this)/m;
 
+/** The command's own Snapshot was accepted. A quota that was lowered afterwards is a failure of the work. */
+const laterRefusal = /^muster: \S+: snapshots\.muster\.dev "volume-/m;
+
 /** Whether the API has refused a command because Git would undo it. */
 export function isRefusedForGit({ outcome, output }: Command): boolean {
   return outcome === 'refused' && output.includes('would undo this');
@@ -89,10 +92,8 @@ export class Run {
     return this.command(`muster ${line}`, promised, async (signal, command) => {
       onBegin?.(command);
       const { code, output } = await this.world.muster(line.split(' '), signal);
-      return {
-        output,
-        outcome: code === 0 ? 'succeeded' : code === 2 || refusal.test(output) ? 'refused' : 'unknown',
-      };
+      const isRefused = code === 2 || (refusal.test(output) && !laterRefusal.test(output));
+      return { output, outcome: code === 0 ? 'succeeded' : isRefused ? 'refused' : 'unknown' };
     });
   }
 
