@@ -315,6 +315,15 @@ describe('apiserver: a tenant at its limits', function () {
       'Image',
       [{ source: { snapshot: 's' } }, 'spec.source.snapshot (requires backups: true)', { backups: true }],
     ],
+    [
+      'Instance',
+      [
+        { image: 'i', expiresAt: '2090-01-01T00:00:00Z' },
+        'spec.expiresAt 2090-01-01T00:00:00Z (maxLifetimeSeconds is 60)',
+        { maxLifetimeSeconds: 2 ** 31 - 1 },
+        { maxLifetimeSeconds: 60 },
+      ],
+    ],
     ['StorageVolume', volume(daily)],
     ['StorageVolume', volume([{}, 'pool fast (allowed pools: none)', { pools: ['fast'] }, { pools: [] }])],
     ['StorageVolume', volume([{ member: 'n1' }, 'spec.member (requires targets: true)', targets])],
