@@ -20,6 +20,7 @@ export const needsZfs = 'needs the ZFS module, which takes too long to compile';
 
 /** Runs that need more than `scripts/setup long` installs. Only `npm run test:long` takes them. */
 export const notInCi: Readonly<Record<string, string>> = {
+  'long/clients/admission-policies.test.ts': needsConda,
   'long/clients/argocd.test.ts': needsConda,
   'long/declared/failover-argocd.test.ts': needsConda,
   'long/declared/upgrade.test.ts': needsDownload,
