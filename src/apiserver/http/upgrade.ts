@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { ServerResponse, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { AnyResponse } from './exchange.ts';
 
 /** An upgraded connection, and the bytes that the client has already sent on it. */
@@ -42,6 +43,7 @@ export function asUpgrade(response: AnyResponse): UpgradeResponse | undefined {
   return response instanceof UpgradeResponse ? response : undefined;
 }
 
+const busyRetry = { attempts: 100, ms: 10 };
 const offered = /^(?:websocket|sftp|SPDY\/3\.1)$/i;
 
 /** Server options. Any other upgrade offer is ignored, as HTTP allows, and the request is served normally. */
@@ -52,7 +54,24 @@ export const upgradeOptions = {
 
 /** Handles upgrade requests like all others, so that they are authorized, limited and logged in the same place. */
 export function acceptUpgrades(server: EventEmitter): void {
-  server.on('upgrade', (request: IncomingMessage, _connection: Socket, head: Buffer) => {
-    server.emit('request', request, new UpgradeResponse(request, head));
+  server.on('upgrade', (request: IncomingMessage, connection: Socket, head: Buffer, attempt = 1) => {
+    const response = tryResponse(request, head);
+    if (response !== undefined) server.emit('request', request, response);
+    else if (attempt >= busyRetry.attempts || connection.destroyed) connection.destroy();
+    else {
+      // Node has removed its own listener.
+      if (attempt === 1) connection.on('error', () => undefined);
+      setTimeout(() => server.emit('upgrade', request, connection, head, Number(attempt) + 1), busyRetry.ms);
+    }
   });
+}
+
+/** Returns undefined while the connection's previous response is not finished. A client may have read all of it already. */
+function tryResponse(request: IncomingMessage, head: Buffer): UpgradeResponse | undefined {
+  try {
+    return new UpgradeResponse(request, head);
+  } catch (error) {
+    if (systemCodeOf(error) === 'ERR_HTTP_SOCKET_ASSIGNED') return undefined;
+    throw error;
+  }
 }

@@ -3,7 +3,7 @@ import { chmod, chown, mkdir, readFile, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import path from 'node:path';
-import { UpgradeResponse } from '../../apiserver/http/upgrade.ts';
+import { acceptUpgrades } from '../../apiserver/http/upgrade.ts';
 
 interface SocketPlace {
   readonly directory: string;
@@ -29,7 +29,7 @@ export async function openLxdSocket(
     serve,
   );
   const connections = new Set<Socket>();
-  server.on('upgrade', (request, _connection, head) => serve(request, new UpgradeResponse(request, head)));
+  acceptUpgrades(server);
   server.on('connection', (socket) => {
     connections.add(socket.on('error', () => undefined).once('close', () => connections.delete(socket)));
   });
