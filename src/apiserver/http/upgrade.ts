@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { ServerResponse, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { systemClock } from '../../base/clock.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { AnyResponse } from './exchange.ts';
 
@@ -61,7 +62,9 @@ export function acceptUpgrades(server: EventEmitter): void {
     else {
       // Node has removed its own listener.
       if (attempt === 1) connection.on('error', () => undefined);
-      setTimeout(() => server.emit('upgrade', request, connection, head, Number(attempt) + 1), busyRetry.ms);
+      systemClock.after(busyRetry.ms, () =>
+        server.emit('upgrade', request, connection, head, Number(attempt) + 1),
+      );
     }
   });
 }

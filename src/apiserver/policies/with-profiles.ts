@@ -18,7 +18,7 @@ export function withProfiles(object: JsonObject, view: StoreView, namespace: str
   };
 }
 
-function expand(object: JsonObject, view: StoreView, namespace: string): object {
+function expand(object: JsonObject, view: StoreView, namespace: string): object | undefined {
   const stored = object as unknown as Instance; // validated before admission
   const instance = { ...stored, metadata: { ...stored.metadata, namespace } };
   const known = instanceProfiles(instance.spec).map((name): Profile => {
