@@ -103,12 +103,10 @@ describe('runtime informer over HTTPS', () => {
     await create('a');
     await holds('a');
     await server.server.close();
-    const seldom = await serveAgain(server);
-    await waitUntil(async () => {
-      await remove('a');
-    });
-    await create('b');
-    await seldom.close();
+    // On another port, so that the informer misses these writes.
+    await using other = createClusterApi({ server: await server.startAnother(), ...server.adminTls });
+    await other.delete(configMaps, { namespace: 'default', name: 'a' }, {}, stop.signal);
+    await other.create(configMaps, buildSettings('b'), stop.signal);
     server.store.compact(server.store.revision);
     const again = await serveAgain(server);
     try {
