@@ -104,7 +104,7 @@ describe('runtime informer over HTTPS', () => {
     await holds('a');
     await server.server.close();
     // On another port, so that the informer misses these writes.
-    await using other = createClusterApi({ server: await server.startAnother(), ...server.adminTls });
+    using other = createClusterApi({ server: await server.startAnother(), ...server.adminTls });
     await other.delete(configMaps, { namespace: 'default', name: 'a' }, {}, stop.signal);
     await other.create(configMaps, buildSettings('b'), stop.signal);
     server.store.compact(server.store.revision);
