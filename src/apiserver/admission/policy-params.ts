@@ -11,7 +11,7 @@ import { prefixOf } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-/** A message can quote a policy's parameters, so whoever writes a policy or binds it must be allowed to read them. */
+/** A message can quote a policy's parameters, so a user who writes or binds it must be allowed to read them. */
 export const admitPolicyParams: AdmissionRule = ({ kind, object, stored, user }, deps) => {
   const isPolicy = kind.prefix === prefixOf(admissionPolicies);
   if (!isPolicy && kind.prefix !== prefixOf(admissionPolicyBindings)) return undefined;

@@ -180,9 +180,9 @@ describe('apiserver: admission policies', () => {
     await create('Instance', 'small', { image: 'i' });
     await bind(small, { validationActions: ['Audit'] });
     assert.deepEqual(await listViolations(), ['large rule']);
-    const stranger = createTestClient(server.url, await server.tlsFor('stranger'));
-    assert.deepEqual(await listViolations(stranger), []);
-    await stranger.close();
+    const unauthorized = createTestClient(server.url, await server.tlsFor('no-roles'));
+    assert.deepEqual(await listViolations(unauthorized), []);
+    await unauthorized.close();
   });
 
   it('has example policies that each find their violation, and pass a compliant object', async () => {
