@@ -49,7 +49,9 @@ export async function printPolicyViolations(
   ]);
   if (output === 'json') console.log(JSON.stringify(items, undefined, 2));
   else if (rows.length === 0)
-    console.error(`No object ${allNamespaces ? '' : `in namespace ${namespace} `}violates a bound policy.`);
+    console.error(
+      `No object ${allNamespaces ? '' : `in namespace ${namespace} `}that you may list violates a bound policy.`,
+    );
   else console.log(formatTable(['NAMESPACE', 'KIND', 'NAME', 'POLICY', 'ACTIONS', 'MESSAGE'], rows));
 }
 
