@@ -70,7 +70,8 @@ describe('plan: outages and obstacles', function () {
         type: 'bridge',
         bridge: { mode: 'vxlan' },
         grants: [forwardGrant, routeGrant],
-        ipv4: { address: '10.70.0.1/24' },
+        // The address that web gets depends on its UID, and must not be one that a case reserves.
+        ipv4: { address: '10.70.0.1/24', dhcpRanges: ['10.70.0.100-10.70.0.199'] },
         ipv6: { address: 'fd42:70::1/64' },
       }),
       plain({ type: 'bridge', ipv4: { address: '10.72.0.1/24' } }),
@@ -111,7 +112,7 @@ describe('plan: outages and obstacles', function () {
   const outages: readonly (readonly [string, KubernetesObject, readonly string[], RegExp])[] = [
     [
       'a new IPv4 subnet',
-      fabric({ ipv4: { address: '10.71.0.1/24' } }),
+      fabric({ ipv4: { address: '10.71.0.1/24', dhcpRanges: null } }),
       [`${db}: Stop Blocked`, `${web}: Stop`, `${www}: Stop`],
       /Instance web: eth0 is cut off until a restart, because network fabric changes .* restart the instance/,
     ],
