@@ -48,12 +48,23 @@ export async function renameProfile(
     !isDeepStrictEqual(existing.spec, spec)
   )
     throw new UsageError(`profile "${name}" already exists`);
-  await propagateRename(clusterApi, { from: { kind, namespace, name: former }, to: name }, signal, {
-    onRefused(object, error) {
-      if (object.kind === instances.kind) throw error;
-    },
-  });
+  try {
+    await propagateRename(clusterApi, { from: { kind, namespace, name: former }, to: name }, signal, {
+      onRefused(object, error) {
+        if (object.kind === instances.kind) throw error;
+      },
+    });
+  } catch (error) {
+    if (existing === undefined) await deleteIfUnused(connection, name).catch(() => undefined);
+    throw error;
+  }
   await clusterApi.delete(profiles, { namespace, name: former }, {}, signal);
+}
+
+async function deleteIfUnused({ clusterApi, namespace, signal }: Connection, name: string): Promise<void> {
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  if (!items.some(({ spec }) => instanceProfiles(spec).includes(name)))
+    await clusterApi.delete(profiles, { namespace, name }, {}, signal);
 }
 
 async function refuseFixedName({ clusterApi, namespace, signal }: Connection, name: string): Promise<void> {
