@@ -82,6 +82,7 @@ describe('smoke: instances that clean up after themselves', function () {
         ['CreatedExpired', undefined],
       );
     });
+    await refused('start preview', /because it expired at .* set a later spec.expiresAt/);
     await declare(inSeconds(3_600));
     await waitUntilReady(cluster(), ['preview']);
     await assert.rejects(

@@ -1,4 +1,5 @@
 import { findCondition, isTrue } from '../conditions.ts';
+import { createdExpiredReason } from '../declared/expired.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import { shutdownReason } from '../cluster/shutdown.ts';
@@ -53,7 +54,7 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
   const underway = ['Stalled', 'Reconciling'].find((type) => isTrue(status, type));
   const said = findCondition(status, underway ?? readyCondition);
   if (said?.status === 'True' && underway === undefined) return { kind: 'done' };
-  return wait(said, isStalled);
+  return wait(said, isStalled || said?.reason === createdExpiredReason);
 }
 
 /**
