@@ -34,6 +34,8 @@ export async function measurePolicies(
   for (const [index, name] of names.entries())
     await createPolicy(session, name, expressions[index % expressions.length] ?? '');
 
+  // Turns of the same kind differ by up to a half, which five of them do not average out.
+  const turnCount = 2 * rounds + 1;
   let turn = 0;
   async function runTurn(
     call: 'apply' | 'patch',
@@ -59,14 +61,14 @@ export async function measurePolicies(
     ['apply', 64],
     ['patch', 64],
   ] as const) {
-    const runs = Array.from({ length: rounds }, (_, round) => `${call}-${clients}-${round}`);
+    const runs = Array.from({ length: turnCount }, (_, round) => `${call}-${clients}-${round}`);
     const turns = await takeTurns([false, true], runs, (isBound) => runTurn(call, clients, isBound));
     const [without = 0, bound = 0] = turns.map(medianOf);
     const longer = `${((without / bound - 1) * 100).toFixed(0)} %`;
     rows.push([call, String(clients), formatFigure(without), formatFigure(bound), longer]);
     report(`${call}, ${clients} clients: ${longer} longer with policies`);
   }
-  return `Each of ${policyCount} policies has one typical expression, and matches every write. Turns with and without their bindings alternate, and the table has the medians of ${rounds}.
+  return `Each of ${policyCount} policies has one typical expression, and matches every write. Turns with and without their bindings alternate, and the table has the medians of ${turnCount}.
 The target is at most 20 % more time per write.
 
 ${formatMarkdownTable(['call', 'clients', 'per second', 'with policies', 'more time'], rows)}
