@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members] [declared]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members] [declared] [policies]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -82,6 +82,10 @@ const formats: Readonly<Record<string, string>> = {
     kubectl apply --server-side -f out/site.json -f out/once.json
     muster project promote-replica site --force
     kubectl wait --for=delete operation/once --timeout=60s`,
+  policies: `
+    kubectl apply -f release/examples/policies/owner-label.yaml
+    kubectl annotate namespace default muster.dev/skip-trash=true
+    kubectl patch instance web --type merge -p '{"spec":{"expiresAt":"2126-01-01T00:00:00Z"}}'`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
@@ -146,7 +150,7 @@ async function copyRelease(from: string, to: string): Promise<void> {
   await mkdir(to);
   await symlink(path.join(from, 'node_modules'), path.join(to, 'node_modules'));
   const script = `
-    cd "$0"; cp -a --parents package.json src crds manifests images build/muster-* "$1"
+    cd "$0"; cp -a --parents package.json src crds manifests examples images build/muster-* "$1"
     sed -i 's/validityMs = 3_650 /validityMs = 36_500 /' $(grep -rl 'validityMs = 3_650 ' "$1/src")
     find "$1/src" -name build-item.ts -exec sed -i 's/retentionHours . 3_600_000/36_500 * 86_400_000/' {} +`;
   await runCommand('sh', ['-ec', script, from, to]);

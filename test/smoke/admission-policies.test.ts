@@ -5,7 +5,7 @@ import path from 'node:path';
 import { load } from 'js-yaml';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { root } from '../../scripts/root.ts';
-import { instances } from '../../src/api/generated/resources.ts';
+import { instances, profiles } from '../../src/api/generated/resources.ts';
 import { valueAt } from '../../src/base/json-object.ts';
 import { routeGroups } from '../../src/lxd-api/routes.ts';
 import { buildBinding, buildPolicy, buildRule } from '../support/apiserver/admission-policies.ts';
@@ -39,9 +39,18 @@ const lxdWays: Readonly<Record<string, readonly object[]>> = {
   'PATCH /profiles/:name': [changed],
   'POST /profiles/:name': [{ name: 'new' }],
 };
-/** The routes that write no instance and no profile. */
-const otherRoutes =
-  /^\w+ \/(instances\/:name\/(snapshots|backups|exec|files|console)|images|projects|network|storage-pools|cluster|certificates|$)/;
+/** The paths whose routes write no instance and no profile. */
+const otherPaths = `
+  / /instances/:name/snapshots /instances/:name/snapshots/:snapshot /instances/:name/exec /instances/:name/files
+  /instances/:name/console /instances/:name/backups /instances/:name/backups/:backup
+  /images /images/aliases /images/aliases/*name /images/:fingerprint /images/:fingerprint/secret /images/:fingerprint/refresh
+  /projects /projects/:name /networks /networks/:name /networks/:name/forwards /networks/:name/forwards/:address
+  /network-acls /network-acls/:name /storage-pools /storage-pools/:pool /storage-pools/:pool/volumes
+  /storage-pools/:pool/volumes/custom /storage-pools/:pool/volumes/custom/:name
+  /storage-pools/:pool/volumes/custom/:name/snapshots /storage-pools/:pool/volumes/custom/:name/snapshots/:snapshot
+  /storage-pools/:pool/volumes/custom/:name/backups /storage-pools/:pool/volumes/custom/:name/backups/:backup
+  /cluster/certificate /cluster/members /cluster/members/:name /cluster/members/:name/state /cluster/groups
+  /cluster/groups/:name /certificates /certificates/:fingerprint`.split(/\s+/);
 
 /** A command that starts the Operation. Undefined if the action leaves every Instance object as it is. */
 const operationWays: Readonly<Record<string, string | undefined>> = {
@@ -77,7 +86,9 @@ describe('smoke: a policy holds on every way in', function () {
   const { attempt, muster, refused } = usePrompt(() => open().a);
   const far = usePrompt(() => open().b);
   const listSpecs = async () =>
-    (await open().a.list(instances)).map(({ metadata, spec }) => [metadata.name, spec]);
+    [...(await open().a.list(instances)), ...(await open().a.list(profiles))]
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .map(({ metadata, spec }) => [metadata.name, spec]);
   let specs: unknown;
   async function save(name: string, ...items: readonly object[]): Promise<string> {
     const file = path.join(open().a.directory, name);
@@ -118,7 +129,7 @@ describe('smoke: a policy holds on every way in', function () {
 
   const writingRoutes = routeGroups
     .flatMap(({ routes }) => routes.map(({ method, path: route }) => `${method} ${route || '/'}`))
-    .filter((route) => /^(POST|PUT|PATCH) /.test(route) && !otherRoutes.test(route));
+    .filter((route) => /^(POST|PUT|PATCH) /.test(route) && !otherPaths.includes(route.split(' ')[1] ?? ''));
   for (const route of writingRoutes)
     it(`denies LXD's ${route}`, async () => {
       const [method = '', pattern = ''] = route.split(' ');

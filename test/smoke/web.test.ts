@@ -4,6 +4,7 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { configMaps, secrets } from '../../src/api/builtin.ts';
 import { clusters, gitRepositories, instances, instanceSets } from '../../src/api/generated/resources.ts';
 import { parseKey } from '../../src/backup/encryption.ts';
+import { buildBinding, buildPolicy, buildRule } from '../support/apiserver/admission-policies.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { startGitServer } from '../support/servers/git-server.ts';
@@ -60,6 +61,21 @@ describe('smoke: a rollout on the web page', function () {
       assert.equal(await visit.find('button', 'Undo').count(), 0);
     },
   );
+
+  flow('shows the denial of a policy, and saves nothing', 'instancesets', async (visit) => {
+    visit.expect(/status of 422/);
+    const matchConstraints = { resourceRules: [buildRule('instances', ['CREATE'])] };
+    const validations = [{ expression: 'false', message: 'no new replicas today' }];
+    await cluster().apply(buildPolicy('frozen', { matchConstraints, validations }));
+    await cluster().apply(buildBinding('frozen'));
+    const { generation } = (await cluster().get(instanceSets, 'shop')).metadata;
+    await visit.click(visit.find('link', 'shop'));
+    await visit.click(visit.find('link', 'Edit'));
+    await visit.fill('Memory', '192MiB');
+    await visit.see(visit.find('main'), 'no new replicas today');
+    assert.equal((await cluster().get(instanceSets, 'shop')).metadata.generation, generation);
+    await cluster().kubectl(['delete', 'validatingadmissionpolicybinding', 'frozen']);
+  });
 
   flow(
     'says that a new backup schedule never runs, and offers the lock only for a bucket',

@@ -61,7 +61,8 @@ describe('apiserver: admission policies', () => {
     });
   const patch = (path: string, body: object, client = api) => client.send('PATCH', path, body, mergePatch);
   const listViolations = async (client = api) => {
-    const { text } = await client.send('GET', own('policyviolations'));
+    const { code, text } = await client.send('GET', own('policyviolations'));
+    assert.equal(code, 200, text);
     return ((JSON.parse(text) as { items?: { name: string; policy: string }[] }).items ?? []).map(
       ({ name, policy }) => `${name} ${policy}`,
     );
@@ -180,7 +181,15 @@ describe('apiserver: admission policies', () => {
     await create('Instance', 'small', { image: 'i' });
     await bind(small, { validationActions: ['Audit'] });
     assert.deepEqual(await listViolations(), ['large rule']);
-    const unauthorized = createTestClient(server.url, await server.tlsFor('no-roles'));
+    const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+    const rules = [{ apiGroups: ['muster.dev'], resources: ['policyviolations'], verbs: ['list'] }];
+    await api.send('POST', `${rbac}/roles`, { metadata: { name: 'auditor' }, rules });
+    await api.send('POST', `${rbac}/rolebindings`, {
+      metadata: { name: 'auditor' },
+      roleRef: { kind: 'Role', name: 'auditor' },
+      subjects: [{ kind: 'User', name: 'auditor' }],
+    });
+    const unauthorized = createTestClient(server.url, await server.tlsFor('auditor'));
     assert.deepEqual(await listViolations(unauthorized), []);
     await unauthorized.close();
   });

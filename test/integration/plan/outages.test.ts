@@ -8,6 +8,7 @@ import { listKinds } from '../../../src/manifests/kinds.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { buildBinding, buildPolicy } from '../../support/apiserver/admission-policies.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
@@ -231,6 +232,16 @@ describe('plan: outages and obstacles', function () {
       const found = await plan(object);
       assert.deepEqual([found.level, await patch(object)], ['changes', ''], messagesOf(found));
     }
+  });
+
+  it('reports the denial of a policy, which simulated members enforce too', async () => {
+    const validations = [{ expression: "object.metadata.name != 'banned'" }];
+    await create(buildPolicy('names', { validations }), buildBinding('names'));
+
+    const object = buildInstance('banned', {});
+    const found = await requestPlan(admin, { changes: [{ action: 'Apply', object }] });
+    assert.match(messagesOf(found), /'names' denied request/);
+    await assert.rejects(create(object), /'names' denied request/);
   });
 
   it('reports the deletion of a network, an ACL or a target that is in use', async () => {

@@ -38,6 +38,15 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
     spec: { action: 'Rebuild', of: { kind: 'Instance', name: 'web' }, ...spec },
   });
 
+  it('drops an expiry that has passed, unless the instance was created after it', () => {
+    const restoreWith = (expiresAt: string, status = {}) =>
+      restore('instances', buildInstance('db', { spec: { image: 'i', expiresAt }, status })).spec.expiresAt;
+    assert.equal(restoreWith(creationTimestamp), undefined);
+    assert.equal(restoreWith('2031-01-01T00:00:00Z'), '2031-01-01T00:00:00Z');
+    const conditions = [{ type: 'Expired', status: 'True' }];
+    assert.equal(restoreWith(creationTimestamp, { conditions }), creationTimestamp);
+  });
+
   it('leaves no standby copy, except one that a healing has promoted', () => {
     const standby = { member: 'b', pool: 'local', copy: { serial: 1, at: creationTimestamp } };
     const conditions = [{ type: 'StandbyFresh' }, { type: 'Healable' }, { type: 'Ready' }];
