@@ -136,12 +136,13 @@ function callOverload({ run }: Overload, args: readonly CelValue[]): CelValue {
 
 function evaluateList({ items }: Kind<'list'>, scope: Scope | undefined, budget: CelBudget): CelValue {
   budget.spend(aggregateCost.list);
-  return items.flatMap(({ value, isOptional }) => {
+  const list: CelValue[] = [];
+  for (const { value, isOptional } of items) {
     const item = evaluate(value, scope, budget);
-    if (!isOptional) return [item];
-    const inner = contentOf(item);
-    return inner === undefined ? [] : [inner];
-  });
+    const content = isOptional ? contentOf(item) : item;
+    if (content !== undefined) list.push(content);
+  }
+  return list;
 }
 
 function evaluateMap({ entries }: Kind<'map'>, scope: Scope | undefined, budget: CelBudget): CelValue {

@@ -22,14 +22,21 @@ const policyPrefix = prefixOf(admissionPolicies);
 const compileEntry = memoize(
   (entry: StoredEntry) => compilePolicy((decodeEntryCached(entry) as AdmissionPolicy).spec), // validated when written
 );
+// A key that is built once is also hashed once.
+const readBinding = memoize((entry: StoredEntry) => {
+  const binding = decodeEntryCached(entry) as AdmissionPolicyBinding; // validated when written
+  return { binding, policyKey: policyPrefix + binding.spec.policyName };
+});
 
 /** Lists the bindings whose policy exists. As in Kubernetes, the others have no effect. */
 export function listBoundPolicies(store: StoreReader): readonly BoundPolicy[] {
-  return store.range(bindingPrefix).entries.flatMap((entry) => {
-    const binding = decodeEntryCached(entry) as AdmissionPolicyBinding; // validated when written
-    const found = store.get(policyPrefix + binding.spec.policyName);
-    return found === undefined ? [] : { binding, policy: compileEntry(found) };
-  });
+  const bound: BoundPolicy[] = [];
+  for (const entry of store.range(bindingPrefix).entries) {
+    const { binding, policyKey } = readBinding(entry);
+    const found = store.get(policyKey);
+    if (found !== undefined) bound.push({ binding, policy: compileEntry(found) });
+  }
+  return bound;
 }
 
 /** Whether the rules of both could select the write, whatever its labels. */

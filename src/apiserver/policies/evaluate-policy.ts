@@ -40,6 +40,8 @@ const outOfBudget =
   'validation failed due to running out of cost budget, no further validation rules will be run';
 const optionKinds = { CREATE: 'CreateOptions', DELETE: 'DeleteOptions', UPDATE: 'UpdateOptions' };
 const passed: PolicyVerdict = { failures: [], annotations: new Map() };
+// The request's budget is shared, so a write could otherwise use it up to get past a policy that ignores errors.
+const exhausted: PolicyVerdict = { ...passed, failures: [{ message: outOfBudget, index: 0 }] };
 
 /** Returns the variables of a write, which all policies share, so that each field is converted once. */
 export function bindSubject(subject: PolicySubject, authorizer: Pick<Authorizer, 'decide'>): Values {
@@ -86,26 +88,26 @@ export function evaluatePolicy(
   params: JsonObject | undefined,
   budget: RequestBudget,
 ): PolicyVerdict {
+  if (budget.remaining < 0) return exhausted;
   const run = new PolicyRun(policy, subject, params, budget);
   const fail = (message: string, index = 0): PolicyFailure[] =>
     policy.spec.failurePolicy === 'Ignore' ? [] : [{ message, index }];
-  // The request's budget is shared, so a write could otherwise use it up to get past a policy that ignores errors.
-  const exhausted: PolicyVerdict = { ...passed, failures: [{ message: outOfBudget, index: 0 }] };
-  const conditions = policy.matchConditions.map((condition) => run.evaluate(condition));
-  if (budget.remaining < 0) return exhausted;
-  if (conditions.some((result) => result.error === undefined && result.value === false)) return passed;
-  const errors = conditions.flatMap(({ error }) => error ?? []);
-  if (errors.length > 0)
-    return { ...passed, failures: fail(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`) };
-  const failures = policy.validations.flatMap((validation, index) => {
+  if (policy.matchConditions.length > 0) {
+    const conditions = policy.matchConditions.map((condition) => run.evaluate(condition));
+    if (budget.remaining < 0) return exhausted;
+    if (conditions.some((result) => result.error === undefined && result.value === false)) return passed;
+    const errors = conditions.flatMap(({ error }) => error ?? []);
+    if (errors.length > 0)
+      return { ...passed, failures: fail(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`) };
+  }
+  const failures: PolicyFailure[] = [];
+  for (const [index, validation] of policy.validations.entries()) {
     const result = run.evaluate(validation);
-    if (result.error !== undefined) return fail(result.error, index);
-    const { message = '', reason } = policy.spec.validations?.[index] ?? {};
-    if (result.value === true) return [];
-    const text =
-      run.buildMessage(index) ?? (message.trim() || `failed expression: ${validation.source.trim()}`);
-    return [{ message: text, reason, index }];
-  });
+    if (result.error !== undefined) failures.push(...fail(result.error, index));
+    else if (result.value !== true) failures.push(run.describeFailure(validation, index));
+  }
+  if (budget.remaining < 0) return exhausted;
+  if (failures.length + policy.auditAnnotations.length === 0) return passed;
   const annotations = new Map<string, string>();
   for (const [index, annotation] of policy.auditAnnotations.entries()) {
     const result = run.evaluate(annotation);
@@ -122,7 +124,7 @@ class PolicyRun extends CelMap {
   readonly #policy: CompiledPolicy;
   readonly #budget: RequestBudget;
   readonly #values: Values;
-  readonly #variables = new Map<string, Result>();
+  #variables: Map<string, Result> | undefined;
 
   constructor(
     policy: CompiledPolicy,
@@ -147,6 +149,7 @@ class PolicyRun extends CelMap {
   get(name: CelValue): CelValue | undefined {
     const expression = typeof name === 'string' ? this.#policy.variables.get(name) : undefined;
     if (typeof name !== 'string' || expression === undefined) return undefined;
+    this.#variables ??= new Map();
     if (!this.#variables.has(name)) {
       // Through `dyn(variables)`, a variable could reach itself.
       this.#variables.set(name, { error: 'it refers to itself' });
@@ -164,8 +167,14 @@ class PolicyRun extends CelMap {
       : { error: `expression '${expression.source}' resulted in error: ${result.error}` };
   }
 
+  describeFailure({ source }: PolicyExpression, index: number): PolicyFailure {
+    const { message = '', reason } = this.#policy.spec.validations?.[index] ?? {};
+    const text = this.#buildMessage(index) ?? (message.trim() || `failed expression: ${source.trim()}`);
+    return { message: text, reason, index };
+  }
+
   /** Returns undefined if the message expression is absent or unusable, so that the fixed message is used. */
-  buildMessage(index: number): string | undefined {
+  #buildMessage(index: number): string | undefined {
     const expression = this.#policy.messages[index];
     const result = expression && this.#run(expression);
     const text = result?.error === undefined && typeof result?.value === 'string' ? result.value.trim() : '';

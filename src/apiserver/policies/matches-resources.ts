@@ -8,7 +8,8 @@ type Request = Pick<PolicySubject, 'kind' | 'operation' | 'place'>;
 
 /** Whether the constraints of a policy, or those of a binding, select the write. Without rules, every resource matches. */
 export function matchesResources(match: MatchResources | undefined, subject: PolicySubject): boolean {
-  const { namespaceSelector, objectSelector } = match ?? {};
+  if (match === undefined) return true;
+  const { namespaceSelector, objectSelector } = match;
   const { kind, object, oldObject, namespaceObject } = subject;
   if (!matchesRules(match, subject)) return false;
   const isNamespace = kind.group === '' && kind.plural === 'namespaces';
@@ -27,10 +28,10 @@ export function matchesRules(match: MatchResources | undefined, request: Request
 }
 
 export function selects(selector: LabelSelector | undefined, object: JsonObject | undefined): boolean {
-  if (selector === undefined) return true;
+  if ((selector?.matchLabels ?? selector?.matchExpressions) === undefined) return true;
   const labels = (valueAt(object, ['metadata', 'labels']) ?? {}) as Labels; // validated before admission
   // An empty list of values is the same as none.
-  const matchExpressions = selector.matchExpressions?.map(({ values = [], ...rest }) =>
+  const matchExpressions = selector?.matchExpressions?.map(({ values = [], ...rest }) =>
     values.length === 0 ? rest : { ...rest, values },
   );
   return matchesSelector({ ...selector, matchExpressions } as Parameters<typeof matchesSelector>[0], labels); // its operators are validated

@@ -47,8 +47,9 @@ export class KeySpace {
     const relevant = [...overlay.keys()].filter((key) => key >= start && key.startsWith(prefix)).sort();
     const limit = options.limit ?? Infinity;
     const entries: StoredEntry[] = [];
-    for (const key of mergeKeys(this.#keysOf(prefix, start), relevant)) {
-      if (entries.length >= limit) break;
+    const current = this.#keys.from(start);
+    for (const key of relevant.length === 0 ? current : mergeKeys(current, relevant)) {
+      if (entries.length >= limit || !key.startsWith(prefix)) break;
       const entry = overlay.has(key) ? overlay.get(key) : this.#entries.get(key);
       if (entry !== undefined) entries.push(entry);
     }
@@ -63,13 +64,6 @@ export class KeySpace {
       if (overlay.get(key) !== undefined) count += 1;
     }
     return count;
-  }
-
-  *#keysOf(prefix: string, start: string): Generator<string, void> {
-    for (const key of this.#keys.from(start)) {
-      if (!key.startsWith(prefix)) return;
-      yield key;
-    }
   }
 }
 
