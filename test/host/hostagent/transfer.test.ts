@@ -159,6 +159,16 @@ describe('host: hostagent: transfers', function () {
     });
   }
 
+  it('flushes an early pass of btrfs streams, so that the last one does not write its data', async () => {
+    await using pair = await prepare('btrfs', 'btrfs', `head -c ${4 * mib} /dev/urandom >early`);
+    await transferOnce(pair.from, pair.to, true);
+    const mounted = join(host.places.pools, pair.to.pool.name);
+    const find = [mounted, '-name', 'early', '-exec', 'filefrag', '-v', '{}', '+'];
+    const extents = execFileSync('find', find, { encoding: 'utf8' });
+    assert.match(extents, /extents? found/);
+    assert.doesNotMatch(extents, /delalloc/);
+  });
+
   it('reads no hole of a VM’s disk, and sends only the blocks that have changed', async () => {
     const write = (atMib: number, bytes: number): string =>
       `head -c ${bytes} /dev/urandom | dd of=root.img bs=1M seek=${atMib} conv=notrunc status=none`;

@@ -142,8 +142,7 @@ async function fillByFiles(
     allowance: privilegeLimitOf(own, storedAs === 0),
   };
   await receiveFiles(deps, pass, signal);
-  // Flushed now, so that it does not add to the time for which the instance is stopped.
-  if (part.isChanging) await files.run('sync', ['-f', '--', directory], signal, flushMs);
+  if (part.isChanging) await flushEarlyPass(deps, directory, signal);
   else if (part.offer.hasState) await receiveStateFiles(deps.sessions, pass, signal);
 }
 
@@ -167,7 +166,7 @@ async function fillByStream(
     (_output, until) => source(call, until),
     signal,
   );
-  if (part.isChanging) return;
+  if (part.isChanging) return flushEarlyPass(deps, inbox, signal);
   if (entries.includes(namePartlyReceivedEntry(entry))) await trees.remove(draft, signal);
   await streams.open(inbox, tag, draft, signal);
   if (snapshot === undefined && part.keepsBase === true)
@@ -175,6 +174,15 @@ async function fillByStream(
   // The volume itself is the last part, so the inbox is no longer needed.
   if (snapshot === undefined && part.isRepeated !== true) await streams.removeInbox(inbox, signal);
   if (entries.includes(entry)) await removeEntry(deps, pool, entries, entry, signal);
+}
+
+/** Otherwise the flush of the last pass would write this data too, while the instance is stopped. */
+async function flushEarlyPass(
+  { files }: TreeTransferDeps,
+  directory: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await files.run('sync', ['-f', '--', directory], signal, flushMs);
 }
 
 /** Removes what only the transfer needed, and snapshots that the sender has deleted since an earlier pass. */

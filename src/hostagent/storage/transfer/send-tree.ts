@@ -76,13 +76,17 @@ async function makeOffer(
     .flatMap((entry) => parseSnapshot(entry) ?? [])
     .filter((one) => one.volume === volume);
   const directories = [directory, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
-  // Snapshots are ordered by their directories' ctime. A wrong order only makes the transfer larger.
-  const answer = await files.run('sh', ['-c', offerScript, 'offer', ...directories], signal);
+  // Both at once, because the last pass of a move waits for the offer while the instance is stopped.
+  const [answer, canStream] = await Promise.all([
+    files.run('sh', ['-c', offerScript, 'offer', ...directories], signal),
+    streams?.canSend(directory, signal),
+  ]);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
   const [owner = 0, , group = 0] = own ?? [];
   const idCount = idCountFromOwnerGid(owner, group);
   return {
+    // Snapshots are ordered by their directories' ctime. A wrong order only makes the transfer larger.
     snapshots: snapshots
       .map(({ snapshot }, index) => ({ snapshot, at: others[index]?.[1] ?? 0 }))
       .toSorted((a, b) => a.at - b.at)
@@ -91,7 +95,7 @@ async function makeOffer(
     ...(owner !== 0 && idCount > minIdCount ? { idCount } : {}),
     hasState: lines.some(([what]) => what === '1f'),
     ...parseFindDiskOutput(answer),
-    format: streams !== undefined && (await streams.canSend(directory, signal)) ? streams.format : undefined,
+    format: canStream === true ? streams?.format : undefined,
   };
 }
 
