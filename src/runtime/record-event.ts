@@ -1,9 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { events, type Event } from '../api/builtin.ts';
+import { isRoutineSnapshot } from '../api/capture/build-capture.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
+import { snapshots } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName } from '../api/resource.ts';
+import { findSource } from '../api/storage/snapshot-source.ts';
 import type { Clock } from '../base/clock.ts';
 import { KeyedCounters } from '../base/counts.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -15,9 +19,26 @@ import { createWorkQueue } from './work-queue.ts';
 
 export type EventType = 'Normal' | 'Warning';
 
+interface RecordOptions {
+  /**
+   * For an Event that each round of some work may repeat with another message. The repeats update one Event, and have their
+   * own rate limit, so that they displace no other Events.
+   */
+  readonly isRecurring?: boolean;
+}
+
 export interface EventRecorder {
-  /** Returns immediately. An Event that cannot be written is dropped. */
-  record(about: KubernetesObject, type: EventType, reason: string, message: string): void;
+  /**
+   * Returns immediately. An Event that cannot be written is dropped. The Snapshots of standby copies and backups get no
+   * Normal Events, and their Warnings are recurring ones of their disk.
+   */
+  record(
+    about: KubernetesObject,
+    type: EventType,
+    reason: string,
+    message: string,
+    options?: RecordOptions,
+  ): void;
   /** Writes the recorded Events until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -45,7 +66,7 @@ const maxPending = 2_000;
 const messageCharsMax = 1_024;
 
 interface Pending {
-  readonly event: Event;
+  event: Event;
   readonly name: ObjectName;
   times: number;
 }
@@ -91,23 +112,37 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   });
 
   return {
-    record(about, type, reason, message) {
-      const event = buildEvent(options, about, type, reason, message);
+    record(about, type, reason, message, { isRecurring = false } = {}) {
+      const disk = findRoutineDisk(about);
+      if (disk !== undefined && type === 'Normal') return;
+      const series = disk ?? (isRecurring ? about.metadata : undefined);
+      const event = buildEvent(options, about, { type, reason, message }, series);
       const { name, namespace = 'default' } = event.metadata;
       const key = `${namespace}/${name}`;
       const known = pending.get(key);
       if (known !== undefined) {
         known.times += 1;
-        known.event.lastTimestamp = event.lastTimestamp;
+        known.event = { ...event, firstTimestamp: known.event.firstTimestamp };
         return;
       }
-      if (!shares.hasShareFor(namespace, maxPending) || !allow(event)) return;
+      const bucket = series === undefined ? `${about.kind}/${namespace}/${about.metadata.name}` : key;
+      if (!shares.hasShareFor(namespace, maxPending) || !allow(bucket)) return;
       keep(key, { event, name: { name, namespace }, times: 1 });
       if (delayMs === undefined) queue.add(key);
       else queue.addAfter(key, delayMs);
     },
     run: (signal) => queue.run(signal),
   };
+}
+
+/** What the repeats of a recurring Event have in common, besides their type and reason. */
+type Series = Pick<KubernetesObject['metadata'], 'name' | 'uid'>;
+
+/** Returns the source of a routine Snapshot. Each round has a new Snapshot, so only its source identifies a repeat. */
+function findRoutineDisk(about: KubernetesObject): Series | undefined {
+  if (about.kind !== snapshots.kind || !isRoutineSnapshot(about.metadata)) return undefined;
+  const snapshot = about as Snapshot; // its kind was just checked
+  return findSource(snapshot) ?? snapshot.spec.of;
 }
 
 async function upsert(
@@ -133,28 +168,33 @@ async function upsert(
     return;
   }
   const { resourceVersion } = stored.metadata;
-  const { lastTimestamp } = event;
-  const patch = { metadata: { resourceVersion }, count: (stored.count ?? 0) + times, lastTimestamp };
+  // A recurring Event describes its latest repeat.
+  const { involvedObject, lastTimestamp, message } = event;
+  const count = (stored.count ?? 0) + times;
+  const patch = { metadata: { resourceVersion }, count, involvedObject, lastTimestamp, message };
   await clusterApi.mergePatch(events, name, patch, {}, signal);
 }
 
 function buildEvent(
   { clock, component, host }: EventRecorderOptions,
   about: KubernetesObject,
-  type: EventType,
-  reason: string,
-  fullMessage: string,
+  { type, reason, message: fullMessage }: { type: EventType; reason: string; message: string },
+  series: Series | undefined,
 ): Event {
   const { name, namespace, uid, resourceVersion } = about.metadata;
   const message = fullMessage.slice(0, messageCharsMax);
   const now = formatTimestamp(clock.now());
-  const identity = [component, host, about.kind, uid ?? name, type, reason, message].join('\n');
+  const subject = series ?? about.metadata;
+  const detail = series === undefined ? message : '';
+  const identity = [component, host, about.kind, subject.uid ?? subject.name, type, reason, detail].join(
+    '\n',
+  );
   const digest = sha256Hex(identity).slice(0, 16);
   return {
     apiVersion: 'v1',
     kind: 'Event',
     // Truncated, because an object's name may be as long as an Event's, which also has to hold the digest.
-    metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace: namespace ?? 'default' },
+    metadata: { name: `${subject.name.slice(0, 200)}.${digest}`, namespace: namespace ?? 'default' },
     involvedObject: { apiVersion: about.apiVersion, kind: about.kind, name, namespace, uid, resourceVersion },
     type,
     reason,
@@ -173,7 +213,7 @@ interface Bucket {
   filledMs: number;
 }
 
-function createEventLimit(clock: Clock): (event: Event) => boolean {
+function createEventLimit(clock: Clock): (key: string) => boolean {
   const buckets = new Map<string, Bucket>();
   let lookAtSize = maxPending;
 
@@ -186,10 +226,9 @@ function createEventLimit(clock: Clock): (event: Event) => boolean {
     lookAtSize = Math.max(maxPending, 2 * buckets.size);
   }
 
-  return ({ involvedObject: { kind = '', namespace = '', name = '' } }) => {
+  return (key) => {
     const nowMs = clock.monotonicMs();
     if (buckets.size > lookAtSize) forgetFull(nowMs);
-    const key = `${kind}/${namespace}/${name}`;
     const { tokens, filledMs } = buckets.get(key) ?? { tokens: burst, filledMs: nowMs };
     const filled = Math.min(burst, tokens + (nowMs - filledMs) / refillMs);
     if (filled < 1) return false;

@@ -101,6 +101,11 @@ export function isManagedSnapshot(metadata: Snapshot['metadata']): boolean {
   return findRules(metadata) !== undefined;
 }
 
+/** Whether the Snapshot is one of those that each round of a standby copy or a backup takes and deletes. */
+export function isRoutineSnapshot({ labels = {} }: Pick<Snapshot['metadata'], 'labels'>): boolean {
+  return standbyLabel in labels || backupLabel in labels;
+}
+
 export function isTemporarySnapshot({ labels }: Pick<Snapshot['metadata'], 'labels'>): boolean {
   return labels?.[temporaryLabel] !== undefined;
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { runsBackupHooks } from '../../api/capture/build-capture.ts';
+import { isRoutineSnapshot, runsBackupHooks } from '../../api/capture/build-capture.ts';
 import { type Capture, combineCaptures, tornCaptureMessage } from '../../api/capture/consistency.ts';
 import {
   isWritable,
@@ -235,6 +235,7 @@ export class SnapshotGroups {
           'Warning',
           'NotOneMoment',
           `snapshot ${stored.metadata.name}: ${tornCaptureMessage}`,
+          { isRecurring: isRoutineSnapshot(stored.metadata) },
         );
     }
     return all;

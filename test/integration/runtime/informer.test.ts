@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { createApiServer, type ApiServer } from '../../../src/apiserver/api-server.ts';
 import { type ConfigMap, type Event, events } from '../../../src/api/builtin.ts';
+import { backupLabel } from '../../../src/api/cluster/backup.ts';
+import { snapshots } from '../../../src/api/generated/resources.ts';
+import { standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -139,6 +142,53 @@ describe('runtime informer over HTTPS', () => {
       await clusterApi.mergePatch(events, metadata, { reportingComponent: 'user' }, {}, stop.signal);
     recorder.record(about, 'Warning', 'Broken', 'it broke');
     await untilReporters('user', 'muster-test');
+    stop.abort();
+    await running;
+  });
+
+  it('keeps one Event for the Warnings of all rounds, and none for their routine', async () => {
+    const recorder = createEventRecorder({ clusterApi, component: 'muster-test', host: 'a', ...tools });
+    const running = recorder.run(stop.signal);
+    const about = await create('a');
+    const until = (...wanted: string[]) =>
+      waitUntil(async () => {
+        const { items } = await clusterApi.list(events, { namespace: 'default' }, stop.signal);
+        const found = items.map((one) => [one.involvedObject.name, one.message, one.count].join(', '));
+        assert.deepEqual(found.toSorted(), wanted);
+      });
+    const recordRound = (round: number): void => {
+      for (const [name, label] of [
+        ['db', backupLabel],
+        ['web', standbyLabel],
+      ] as const) {
+        const metadata = {
+          namespace: 'default',
+          name: `${name}.${round}`,
+          uid: `${name}${round}`,
+          labels: { [label]: name },
+        };
+        const snapshot = {
+          apiVersion: snapshots.apiVersion,
+          kind: snapshots.kind,
+          metadata,
+          spec: { of: { kind: 'Instance', name } },
+        };
+        recorder.record(snapshot, 'Normal', 'Taken', 'taken');
+        recorder.record(snapshot, 'Warning', 'Failed', `failed ${round}`);
+      }
+      recorder.record(about, 'Warning', 'Torn', `torn ${round}`, { isRecurring: true });
+    };
+    // As many rounds as the rate limit of an object allows.
+    for (let round = 1; round <= 25; round += 1) {
+      recordRound(round);
+      await until(
+        `a, torn ${round}, ${round}`,
+        `db.${round}, failed ${round}, ${round}`,
+        `web.${round}, failed ${round}, ${round}`,
+      );
+    }
+    recorder.record(about, 'Warning', 'Healed', 'healed');
+    await until('a, healed, 1', 'a, torn 25, 25', 'db.25, failed 25, 25', 'web.25, failed 25, 25');
     stop.abort();
     await running;
   });
