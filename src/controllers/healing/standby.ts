@@ -19,6 +19,7 @@ import {
   standbyFreshCondition,
 } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
+import { findRoundIntervalSeconds } from '../../reconcilers/healing/round-interval.ts';
 import { planStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
 import { describeStandby } from '../../reconcilers/recovery/describe-standby.ts';
 import { withRoutineCheck } from '../../reconcilers/recovery/standby-check.ts';
@@ -71,9 +72,11 @@ export function createStandbyController(clusterView: ClusterView, tools: Tools):
   });
 }
 
-function findRecheckMs({ spec, status }: Instance, nowMs: number): number {
+function findRecheckMs({ metadata, spec, status }: Instance, nowMs: number): number {
+  const copy = status?.standby?.copy;
+  if (copy === undefined || spec.standby === undefined) return recheckMs;
   const dueInMs =
-    Date.parse(status?.standby?.copy?.at ?? '') + 1_000 * (spec.standby?.everySeconds ?? 0) - nowMs;
+    Date.parse(copy.at) + 1_000 * findRoundIntervalSeconds(metadata, spec.standby.everySeconds, copy) - nowMs;
   return dueInMs > 0 ? Math.min(dueInMs, recheckMs) : recheckMs;
 }
 
@@ -142,6 +145,7 @@ async function reconcileStatus(
       'Warning',
       fresh.reason === 'TooOld' ? 'StandbyTooOld' : 'StandbyIncomplete',
       fresh.message,
+      { isRecurring: true },
     );
   return written;
 }
@@ -161,7 +165,9 @@ async function reconcileSnapshots(
   for (const snapshot of wanted.filter(lacks(found))) {
     await clusterApi.create(snapshots, snapshot, signal).catch((error: unknown) => {
       if (isApiError(error, 'Forbidden', 'Invalid'))
-        events.record(instance ?? snapshot, 'Warning', 'SnapshotRefused', error.message);
+        events.record(instance ?? snapshot, 'Warning', 'SnapshotRefused', error.message, {
+          isRecurring: true,
+        });
       if (!isApiError(error, 'AlreadyExists')) throw error;
     });
   }

@@ -19,6 +19,7 @@ import { formatKey, keyOf } from '../../api/resource.ts';
 import { isDiskMissing } from '../../api/storage/describe-unusable-disk.ts';
 import { findUnschedulableReason } from '../member/availability.ts';
 import type { FindPlacement } from '../placement/place.ts';
+import { findRoundIntervalSeconds } from './round-interval.ts';
 
 export interface StandbyFacts {
   /** The pool of the instance's root disk, unless that pool is shared. */
@@ -188,10 +189,12 @@ function withNextRound(
     (next === undefined && standby.former !== undefined) ||
     isStandbyCopyObsolete(last, instance, facts.volumes) ||
     !isDeepStrictEqual(listUids(last?.volumes), listUids(volumes));
+  const intervalSeconds =
+    last === undefined ? 0 : findRoundIntervalSeconds(instance.metadata, everySeconds, last);
   // Rounds are identified by their timestamp, so they must be at least a second apart.
   const isDue = isOfNoUse
     ? ageSeconds >= 1
-    : (next === undefined || state === 'unsound') && shutdown === undefined && ageSeconds >= everySeconds;
+    : (next === undefined || state === 'unsound') && shutdown === undefined && ageSeconds >= intervalSeconds;
   if (!isDue) return standby;
   const lineage = readDiskLineage(instance.status);
   return {

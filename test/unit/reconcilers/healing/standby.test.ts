@@ -45,7 +45,7 @@ describe('reconcilers/healing/standby', () => {
     ['begins on a member without a stray of it', {}, {}, 'b,,1,NoCopy'],
     ['waits for its disk', {}, { imageDigest: undefined }, ',,,NoCopy'],
     ['copies no shared disk', {}, { sharedPool: 'common' }, ',,,NoCopy'],
-    ['rests between two copies', {}, copied('b', 59), 'b,4,,Fresh'],
+    ['rests between two copies', {}, copied('b', 29), 'b,4,,Fresh'],
     ['asks for the next one', {}, copied('b', 60), 'b,4,5,Fresh'],
     [
       'keeps the last one when the original is gone',
@@ -118,6 +118,20 @@ describe('reconcilers/healing/standby', () => {
       findSurvivalProblem({ object, instances: [object] }, { fates: new Map([[fate.name, fate]]) }),
       'why',
     );
+  });
+
+  it('spreads the next rounds of instances whose copies have the same age', () => {
+    const { findPlace, members } = createPlacementWorld(hosts);
+    const facts = { findPlace, nowMs, localPool: 'local', volumes: [], listMembers: () => hosts };
+    const due = Array.from({ length: 100 }, (_none, index) => `uid-${index}`).filter((uid) => {
+      const web = buildInstance('web', {
+        spec: { standby: { everySeconds: 60 } },
+        status: { member: 'a', epoch: 1, imageDigest: 'd', ...copied('b', 40) },
+      });
+      web.metadata.uid = uid;
+      return planStandby(web, { ...facts, getMember: (one) => members.get(one) }).standby?.next !== undefined;
+    });
+    assert(due.length > 25 && due.length < 75, `${due.length}`);
   });
 
   for (const [name, desired, status, want, more] of cases) {
