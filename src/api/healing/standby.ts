@@ -1,4 +1,5 @@
 import type { CaptureName } from '../capture/build-capture.ts';
+import { describeCapture } from '../capture/consistency.ts';
 import type { Instance, InstanceStatusStandby } from '../generated/instance.ts';
 import type { SnapshotOf } from '../generated/snapshot.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
@@ -36,6 +37,12 @@ export function locateStandbyCopy(standby: Standby | undefined): Standby | undef
   if (standby === undefined) return undefined;
   const { member, pool } = standby.former ?? standby;
   return { member, pool, copy: standby.copy };
+}
+
+/** Returns the part of the condition `StandbyFresh` that names the last copy. */
+export function describeStandbyCopy(standby: Standby | undefined, verb: 'had' | 'has' = 'has'): string {
+  const { member = '', copy } = locateStandbyCopy(standby) ?? {};
+  return `member ${member} ${verb} a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})`;
 }
 
 /** Returns the standby copy that a healing promoted on the instance's member, while that member still lists it as a copy. */

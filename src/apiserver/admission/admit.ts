@@ -66,6 +66,7 @@ import {
   admitCapturedVolumes,
 } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
+import { admitStandbyReport } from './standby-report.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTemplateVersion } from './template-version.ts';
 import { admitTemporarySnapshot } from './temporary-snapshot.ts';
@@ -173,6 +174,7 @@ const rules: readonly AdmissionRule[] = [
   admitCapacity,
   admitPlacedInstance,
   admitNewSnapshot,
+  admitStandbyReport,
   // Last, so that policies see the object as it will be stored.
   admitByPolicies,
 ];

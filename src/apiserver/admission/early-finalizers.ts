@@ -1,9 +1,12 @@
+import { isRoutineSnapshot } from '../../api/capture/build-capture.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, instanceFinalizer, snapshotFinalizer } from '../../api/names.ts';
+import { describePlaced } from '../../api/placement/describe-placed.ts';
+import { reportCondition } from '../../api/report-condition.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
@@ -31,7 +34,7 @@ export const admitPlacedInstance: AdmissionRule = ({ kind: { served }, subresour
  * Gives a new snapshot its owner, its finalizer and its source's member, so that the member need not wait for two writes of
  * the controller. The controller still makes them if the source has no disk yet.
  */
-export const admitNewSnapshot: AdmissionRule = ({ kind, operation, place, object }, { store }) => {
+export const admitNewSnapshot: AdmissionRule = ({ kind, operation, place, object }, { clock, store }) => {
   if (kind.prefix !== prefixOf(snapshots) || operation !== 'create' || object === undefined) return undefined;
   const { metadata, spec, status } = object as unknown as Snapshot; // validated before admission
   const isPlain =
@@ -45,11 +48,15 @@ export const admitNewSnapshot: AdmissionRule = ({ kind, operation, place, object
   const member = deletionTimestamp === undefined ? source?.status?.member : undefined;
   if (entry === undefined || uid === undefined || member === undefined) return undefined;
   const owner = { apiVersion: resource.apiVersion, kind: resource.kind, name: named.name, uid };
+  const placed = { ...status, member };
+  // Saves the controller's write in each round. Other snapshots need that write, because it records their Event `Placed`.
+  if (isRoutineSnapshot(metadata))
+    reportCondition(metadata, placed, 'Placed', { status: 'True', ...describePlaced(member) }, clock.now());
   return {
     object: {
       ...object,
       metadata: { ...metadata, ownerReferences: [owner], finalizers: [snapshotFinalizer] },
-      status: { ...status, member },
+      status: placed,
     },
     // A lagging member could otherwise name a deleted owner, and the garbage collector would delete the snapshot.
     conditions: [{ key: entry.key, revision: entry.revision }],

@@ -142,7 +142,10 @@ async function refresh(
     end: () => Promise.resolve(),
   });
   if (kind === 'working') {
-    if (message !== '')
+    // Most refreshes end within seconds, so their progress is not worth a write.
+    const isYoung =
+      standby.copy !== undefined && Math.abs(deps.clock.now() - Date.parse(round.at)) < progressRecheckMs;
+    if (message !== '' && !isYoung)
       await commitStatus(deps, instances, stored, { standby: { ...standby, progress: message } }, signal);
     return { recheckMs: progressRecheckMs };
   }

@@ -1,7 +1,6 @@
-import { describeCapture } from '../../api/capture/consistency.ts';
 import type { ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { describeUncopiedVolume, locateStandbyCopy } from '../../api/healing/standby.ts';
+import { describeStandbyCopy, describeUncopiedVolume } from '../../api/healing/standby.ts';
 import type { StandbyVerdict } from './evaluate-standby-copy.ts';
 
 export interface NextCopyFacts {
@@ -27,9 +26,8 @@ export function describeStandby(
       message: why ?? `its first copy is being created${progress}`,
     };
   }
-  const { member = '', copy } = locateStandbyCopy(standby) ?? {};
   const had = verdict.reason === 'Unconfirmed' ? 'had' : 'has';
-  const told = `member ${member} ${had} a copy of its disk from ${copy?.at ?? ''} (${describeCapture(copy?.capture)})${why === undefined ? '' : `; ${why}`}`;
+  const told = `${describeStandbyCopy(standby, had)}${why === undefined ? '' : `; ${why}`}`;
   const no = (reason: string, cause: string): ConditionText => ({
     status: 'False',
     reason,
@@ -43,6 +41,6 @@ export function describeStandby(
     );
   if ('cause' in verdict) return no(verdict.reason, verdict.cause);
   if (verdict.reason === 'TooOld') return no('TooOld', 'too old');
-  const gap = describeUncopiedVolume(copy);
+  const gap = describeUncopiedVolume(standby?.copy);
   return gap === undefined ? { status: 'True', reason: 'Fresh', message: told } : no('Incomplete', gap);
 }

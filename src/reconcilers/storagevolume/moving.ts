@@ -5,6 +5,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { isCreatedOnMember } from '../../api/is-created-on-member.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
+import { describePlaced } from '../../api/placement/describe-placed.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { findUnschedulableReason } from '../member/availability.ts';
@@ -52,7 +53,7 @@ export function moveVolume(draft: Draft<StorageVolume>, member: string, deps: Mo
 }
 
 export function placedOn(member: string): Outcome {
-  return { kind: 'settled', reason: 'Placed', message: `on member ${member}` };
+  return { kind: 'settled', ...describePlaced(member) };
 }
 
 /** Returns the member to move to, if any. Each `spec.member` is applied once, so a volume that followed an instance stays. */
