@@ -1,5 +1,5 @@
 // `npm run bench:data`: backups, standby copies, moves and replication of a real database, beside restic, LXD and Incus.
-// --only db,vm,dir,lxd,incus,growth and --steps backup,standby,move,replication choose parts. --size scales the data, and writes no page.
+// --only db,vm,dir,lxd,incus,growth,rounds and --steps backup,standby,move,replication choose parts. --size scales the data, and writes no page.
 // Results are kept in build/, so that a run of some parts updates only their rows of the page.
 import { importDatabaseImage } from '../test/support/workloads/database.ts';
 import { readFlags } from '../scripts/read-flags.ts';
@@ -8,12 +8,13 @@ import { measureMoves, measureReplication, measureStandby } from './data/measure
 import { measureFreeze } from './data/measure-freeze.ts';
 import { measureGrowth } from './data/measure-growth.ts';
 import { measurePeer } from './data/measure-peer.ts';
+import { measureRounds } from './data/measure-rounds.ts';
 import { results, startSite, type Site } from './data/site.ts';
 import { createContainer, createMachine, type Subject } from './data/subjects.ts';
 import { writePage } from './data/write-page.ts';
 
 const flags = readFlags({
-  only: { type: 'string', default: 'db,lxd,incus,vm,dir,growth' },
+  only: { type: 'string', default: 'db,lxd,incus,vm,dir,growth,rounds' },
   steps: { type: 'string', default: 'backup,standby,move,replication' },
   size: { type: 'string', default: '1' },
 });
@@ -53,6 +54,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
     await withSite((site) => measureGrowth(site, 'small', 0.1 * size));
     await withSite((site) => measureGrowth(site, 'large', size));
   },
+  rounds: () => measureRounds(Math.ceil(100 * size)),
   lxd: () => measurePeer('lxd', size),
   incus: () => measurePeer('incus', size),
 };

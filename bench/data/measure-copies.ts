@@ -85,9 +85,11 @@ export async function measureMoves(site: Site, name: string): Promise<void> {
   await setLoad(muster, name, true);
   await sleep(10_000);
   const underLoad = (line: string) => withPause(muster, name, () => measureCost(hosts, () => muster(line)));
-  record(`${name}: restart under load`, await underLoad(`restart ${name}`));
   const [cost] = await Promise.all([underLoad(`move ${name} --target n1`), timePhases(site, name)]);
   record(`${name}: move under load`, cost);
+  // What PostgreSQL writes at its shutdown grows with its time under load, which the move's early passes prolong.
+  await sleep(10_000 + 1_000 * (results.figures[`${name}: until the stop`] ?? 0));
+  record(`${name}: restart under load`, await underLoad(`restart ${name}`));
   await setLoad(muster, name, false);
 }
 
@@ -104,11 +106,14 @@ async function measurePipe(site: Site, name: string): Promise<void> {
 async function timePhases({ cluster }: Site, name: string): Promise<void> {
   await using api = cluster.openApi(1);
   const { resourceVersion = '' } = (await cluster.get(instances, name)).metadata;
+  const startMs = performance.now();
   let last = { phase: '', sinceMs: 0 };
   for await (const event of api.watch(instances, { resourceVersion }, AbortSignal.timeout(timeoutMs))) {
     const phase = event.type === 'MODIFIED' ? (event.object.status?.move?.phase ?? '') : last.phase;
     if (phase === last.phase) continue;
     results.figures[`${name}: phase ${last.phase}`] = (performance.now() - last.sinceMs) / 1_000;
+    if (phase === 'Stopping')
+      results.figures[`${name}: until the stop`] = (performance.now() - startMs) / 1_000;
     if (phase === '') return;
     last = { phase, sinceMs: performance.now() };
   }

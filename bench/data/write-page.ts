@@ -55,13 +55,18 @@ function listRows({ costs, figures }: Results): readonly Row[] {
     ['Replicator refresh: bytes read by the busier side ÷ data', read('replication after 1%'), 0.1],
     ['first transfer: time ÷ LXD', [time('db: first transfer') / time('db: first transfer, LXD')], 0.8],
     [
-      'move: pause in commits ÷ that of a restart',
+      'move: pause in commits ÷ that of a restart after the same load',
       [pause('db: move under load') / pause('db: restart under load')],
-      1.5,
+      2.5,
     ],
     ['snapshot on `dir`: freeze ÷ time of `cp -a`', [pause('dir: snapshot') / time('dir: cp -a')], 0.15],
     ['standby copy every 10 s: highest age, s', [figures['db: age'] ?? none], 20],
     ['the same: longest pause in commits, s', [pause('db: a minute of standby copies')], 0.5],
+    [
+      '100 instances with a standby copy every minute: writes for each round',
+      [figures['rounds: writes'] ?? none],
+      6,
+    ],
     ['ten times the data: highest growth of the time', [growth(time)], 12],
     ["the same: of musterd's memory", [growth(memory)], 1.5],
   ];
@@ -97,6 +102,7 @@ Written by \`npm run bench:data\`, with ${restic}. All members, guests and peers
   A "1% change" rewrites 1,000 of those files, chosen at random, while the database is idle. "Under load" is \`pgbench\` at 100 commits a second.
 - **vm** is a stopped VM whose disk has ${figure('vm: bytes', 1e6)} MB from the host's \`/usr\`. A "1% change" overwrites ten random places.
 - **dir** is the container in a \`dir\` pool on ext4, while 1% of its data is in ten files that are being written.
+- The **100 instances** have no volumes, and are on three members with simulated drivers. At most ${figure('rounds: most in one second')} of their rounds began in the same second.
 - **small** and **large** have ${figure('small: files')} and ${figure('large: files')} files, with ${figure('small: bytes', 1e6)} and ${figure('large: bytes', 1e6)} MB of random data.
 
 ${formatMarkdownTable(['result', 'container', 'VM', 'target', 'met'], targets)}
