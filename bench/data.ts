@@ -1,10 +1,11 @@
 // `npm run bench:data`: backups, standby copies, moves and replication of a real database, beside restic, LXD and Incus.
-// --only db,vm,dir,lxd,incus,growth,rounds and --steps backup,standby,move,replication choose parts. --size scales the data, and writes no page.
+// --only db,vm,dir,lxd,incus,growth,fleet,rounds and --steps backup,standby,move,replication choose parts. --size scales the data, and writes no page.
 // Results are kept in build/, so that a run of some parts updates only their rows of the page.
 import { importDatabaseImage } from '../test/support/workloads/database.ts';
 import { readFlags } from '../scripts/read-flags.ts';
 import { measureBackups } from './data/measure-backups.ts';
 import { measureMoves, measureReplication, measureStandby } from './data/measure-copies.ts';
+import { measureFleet } from './data/measure-fleet.ts';
 import { measureFreeze } from './data/measure-freeze.ts';
 import { measureGrowth } from './data/measure-growth.ts';
 import { measurePeer } from './data/measure-peer.ts';
@@ -14,16 +15,16 @@ import { createContainer, createMachine, type Subject } from './data/subjects.ts
 import { writePage } from './data/write-page.ts';
 
 const flags = readFlags({
-  only: { type: 'string', default: 'db,lxd,incus,vm,dir,growth,rounds' },
+  only: { type: 'string', default: 'db,lxd,incus,vm,dir,growth,fleet,rounds' },
   steps: { type: 'string', default: 'backup,standby,move,replication' },
   size: { type: 'string', default: '1' },
 });
 const size = Number(flags.size);
 const steps = flags.steps.split(',');
 
-async function withSite(work: (site: Site) => Promise<void>): Promise<void> {
+async function withSite(work: (site: Site) => Promise<void>, members = 2): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const site = await startSite(stack, { name: 'bdata', subnet: 83, members: 2 });
+  const site = await startSite(stack, { name: 'bdata', subnet: 83, members });
   await work(site).catch(async (error: unknown) => {
     await site.cluster.printLogs();
     throw error;
@@ -54,6 +55,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
     await withSite((site) => measureGrowth(site, 'small', 0.1 * size));
     await withSite((site) => measureGrowth(site, 'large', size));
   },
+  fleet: () => withSite((site) => measureFleet(site, Math.ceil(200 * size)), 3),
   rounds: () => measureRounds(Math.ceil(100 * size)),
   lxd: () => measurePeer('lxd', size),
   incus: () => measurePeer('incus', size),

@@ -1,4 +1,4 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, readFile, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -27,10 +27,34 @@ export async function createSchedule({ cluster, muster }: Site, name: string): P
 }
 
 export async function measureRestore(site: Site, name: string): Promise<void> {
-  await recordCold(`${name}: restore`, site.hosts, () =>
-    site.muster(`backup restore ~/${name} --key-file ~/${name}.key --instance ${name} --as restored`),
-  );
+  const rootfs = await findRootfs(site, name);
+  const images = site.hosts.map(({ member }) => path.join(member.dataDirectory, 'images'));
+  const readUsedBytes = async (): Promise<number> => {
+    const { blocks, bfree, bsize } = await statfs(rootfs);
+    const staged = await run('du', '--total', '--summarize', '--bytes', ...images).catch(() => '');
+    return (blocks - bfree) * bsize + Number(/^(\d+)\s+total$/m.exec(staged)?.[1] ?? 0);
+  };
+  await run('sync', '--file-system', rootfs);
+  const samples = [await readUsedBytes()];
+  const timer = setInterval(() => void readUsedBytes().then((bytes) => samples.push(bytes)), 2_000);
+  await recordCold(`${name}: restore`, site.hosts, () => restore(site, name, '--as restored --target n1'));
+  clearInterval(timer);
+  results.figures[`${name}: space`] = Math.max(...samples, await readUsedBytes()) - (samples[0] ?? 0);
   await remove(site, 'restored');
+}
+
+function restore({ muster }: Site, name: string, flags: string): Promise<string> {
+  return muster(`backup restore ~/${name} --key-file ~/${name}.key --instance ${name} ${flags}`);
+}
+
+/** The page cache is empty, so all that the daemon fetches from the directory comes from the disk. */
+async function measureOverwrite(site: Site, { name, change }: Subject): Promise<void> {
+  const readFetchedBytes = async (): Promise<number> =>
+    Number(/^read_bytes: (\d+)/m.exec(await readFile(`/proc/${site.hosts[0]?.pid}/io`, 'utf8'))?.[1]);
+  await change();
+  const before = await readFetchedBytes();
+  await recordCold(`${name}: overwrite after 1%`, site.hosts, () => restore(site, name, '--overwrite'));
+  results.figures[`${name}: fetched`] = (await readFetchedBytes()) - before;
 }
 
 export async function measureBackups(site: Site, { name, change }: Subject): Promise<void> {
@@ -71,7 +95,7 @@ export async function measureBackups(site: Site, { name, change }: Subject): Pro
   results.figures[`${name}: added`] =
     (await cluster.get(backupSchedules, name)).status?.lastComplete?.addedBytes ?? 0;
   await rm(plain, { recursive: true });
-  if (name === 'vm') return;
+  if (name === 'vm') return await measureOverwrite(site, { name, change });
 
   await setLoad(muster, name, true);
   await sleep(10_000);

@@ -15,6 +15,8 @@ export interface Cost {
   /** The highest resident memory of one daemon, and of one daemon with its child processes. */
   readonly daemonBytes: number;
   readonly familyBytes: number;
+  /** The highest of any one of those processes. */
+  readonly processBytes?: number;
   readonly pauseSeconds?: number;
 }
 
@@ -42,12 +44,14 @@ export async function measureCost(hosts: readonly Host[], work: () => Promise<un
   const ended = work().then(() => performance.now());
   let daemonBytes = 0;
   let familyBytes = 0;
+  let processBytes = 0;
   while ((await Promise.race([ended, sleep(sampleMs)])) === undefined) {
     for (const { pid } of hosts) {
       const family = pid === undefined ? await findRestic() : await listFamily(pid);
       const sizes = await Promise.all(family.map(readResidentBytes));
       daemonBytes = Math.max(daemonBytes, sizes[0] ?? 0);
       familyBytes = Math.max(familyBytes, sum(sizes));
+      processBytes = Math.max(processBytes, ...sizes);
     }
   }
   const after = await readCounters(hosts);
@@ -58,6 +62,7 @@ export async function measureCost(hosts: readonly Host[], work: () => Promise<un
     sentBytes: after.sentBytes - before.sentBytes,
     daemonBytes,
     familyBytes,
+    processBytes,
   };
 }
 

@@ -12,6 +12,7 @@ const root = path.join(import.meta.dirname, '../..');
 const keptFile = path.join(root, 'build/bench-data.json');
 const pageFile = path.join(root, 'docs/benchmarks/data.md');
 const none = Number.NaN;
+const fleetBackup = 'backup after a change';
 const fullCopies = ['first backup', 'restore', 'first transfer', 'first replication'];
 
 type Row = readonly [what: string, values: readonly number[], target: number];
@@ -39,6 +40,11 @@ function listRows({ costs, figures }: Results): readonly Row[] {
       const cost = costs[`${disk}: ${work}`];
       return cost === undefined ? none : pick(cost) / (figures[`${disk}: bytes`] ?? none);
     });
+  const ofData = (disk: string, figure: string): number =>
+    (figures[`${disk}: ${figure}`] ?? none) / (figures[`${disk}: bytes`] ?? none);
+  const largest = (name: string): number => costs[name]?.processBytes ?? none;
+  const fleetGrowth = (pick: (name: string) => number): number =>
+    pick(`fleet: ${fleetBackup}`) / pick(`a tenth of the fleet: ${fleetBackup}`);
   const read = (work: string) => share(work, ({ readBytes }) => Math.max(...readBytes));
   const sent = (work: string) => share(work, ({ sentBytes }) => sentBytes);
   const growth = (pick: (name: string) => number): number =>
@@ -48,7 +54,12 @@ function listRows({ costs, figures }: Results): readonly Row[] {
     ['the same: time ÷ restic with a parent', [besideRestic('backup after 1%')('db')], 1.2],
     ['the same for the VM', [none, besideRestic('backup after 1%')('vm')], 0.3],
     ['first backup: time ÷ restic', both(besideRestic('first backup')), 1.2],
-    ['restore: time ÷ restic', both(besideRestic('restore')), 1.2],
+    ['restore: time ÷ restic', both(besideRestic('restore')), 1],
+    ['space that a restore needs ÷ data', both((disk) => ofData(disk, 'space')), 1.1],
+    ['overwriting the VM after a 1% change: bytes fetched ÷ data', [none, ofData('vm', 'fetched')], 0.05],
+    ['backup of the fleet: time ÷ a loop of restic', [besideRestic(fleetBackup)('fleet')], 0.8],
+    ['ten times the instances: growth of the time', [fleetGrowth(time)], 12],
+    ['the same: of the highest memory of any process', [fleetGrowth(largest)], 1.5],
     ['second standby copy: bytes sent ÷ data', sent('second standby copy'), 0.03],
     ['move to the standby member: bytes sent ÷ data', sent('move to the standby member'), 0.03],
     ['the way back: bytes sent ÷ data', sent('move back'), 0.03],
@@ -102,6 +113,7 @@ Written by \`npm run bench:data\`, with ${restic}. All members, guests and peers
   A "1% change" rewrites 1,000 of those files, chosen at random, while the database is idle. "Under load" is \`pgbench\` at 100 commits a second.
 - **vm** is a stopped VM whose disk has ${figure('vm: bytes', 1e6)} MB from the host's \`/usr\`. A "1% change" overwrites ten random places.
 - **dir** is the container in a \`dir\` pool on ext4, while 1% of its data is in ten files that are being written.
+- The **fleet** has ${figure('fleet: containers')} stopped BusyBox containers on three members. A change writes 20 kB in each. The loop runs restic for one after the other, into one repository.
 - The **100 instances** have no volumes, and are on three members with simulated drivers. At most ${figure('rounds: most in one second')} of their rounds began in the same second.
 - **small** and **large** have ${figure('small: files')} and ${figure('large: files')} files, with ${figure('small: bytes', 1e6)} and ${figure('large: bytes', 1e6)} MB of random data.
 
@@ -109,8 +121,6 @@ ${formatMarkdownTable(['result', 'container', 'VM', 'target', 'met'], targets)}
 
 ## Design limits
 
-- **A restore stages the disk.** \`restic dump\` decodes on one core, where \`restic restore\` uses all: see "restic dump alone" below.
-  The member then receives the tarball over TLS, hashes it, stores it, and only then unpacks it.
 - **A later backup reads more than the changed files.** The metadata and those files are what "backup after 1%, restic" reads. Muster adds their neighbors in each piece, and the sample of 2%.
 - **A first transfer is bound by CPU time**, as LXD's is. Half of it is btrfs: see "btrfs send and receive alone". By the CPU times in \`/proc\`, a third is TLS and HTTP in the two daemons.
 - **Writes can stall while btrfs frees deleted subvolumes.** Samples of \`/proc/PID/stack\` show PostgreSQL and \`btrfs-cleaner\` both waiting to reserve metadata.
@@ -120,8 +130,9 @@ ${formatMarkdownTable(['result', 'container', 'VM', 'target', 'met'], targets)}
 
 ## Measurements
 
-The page cache is dropped first, except under load and for \`dir\`. A backup is the whole \`muster backup run\` to a local directory; neither it nor restic has anything to prune.
+The page cache is dropped first, except under load, for \`dir\` and for the fleet. A backup is the whole \`muster backup run\` to a local directory; neither it nor restic has anything to prune.
 After the 1% change, the backups added ${figure('db: added', 1e6)} MB for the container and ${figure('vm: added', 1e6)} MB for the VM.
+The space of a restore is the highest growth of the pool and the members' image stores. "restic dump alone" is why a restore does not use that command.
 A move to or from the standby member includes the next standby copy. LXD and Incus move a container only while it is stopped.
 CPU time is that of the machine, reads are those of the btrfs pools' devices, and memory is the highest RSS.
 
