@@ -10,8 +10,10 @@
  *       Sends the blocks that differ, and then the size and the modification time of the file.
  *   muster-blocks map DEVICE
  *       Prints the size, and then a line with the offset and the length of each extent that is not zeros.
- *   muster-blocks read DEVICE
+ *   muster-blocks read DEVICE | FOLDER NAME
  *       Writes the bytes of the extents that are listed on standard input.
+ *   muster-blocks write FOLDER NAME "SIZE OWNER GROUP MODE MTIME" [DEVICE]
+ *       Fills a new file or a blank device. The input has a line of "OFFSET LENGTH" before the bytes of each extent.
  *
  * Both sides run as the host's root in a tenant's directory, so they open only a regular file with a single hard link.
  * NAME is a percent-encoded path, which may have no symbolic link.
@@ -39,6 +41,7 @@
 #define SILENT_BLOCKS_MAX 256
 #define EXTENTS_MAX (1 << 20)
 #define SKIPS_MAX (1 << 17)
+#define WRITEBACK_BYTES (32 << 20)
 #define NOWHERE INT64_MAX
 
 enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE, SKIP /* up to `seconds` */ };
@@ -348,15 +351,55 @@ static void print_map(const char *device)
 		printf("%lld %lld\n", start, end - start);
 }
 
-static void print_parts(const char *device)
+static void print_parts(int file)
 {
-	struct disk disk = open_device(device, O_RDONLY);
+	require(file >= 0, "opening the disk");
 	for (long long offset, left; scanf("%lld %lld", &offset, &left) == 2;) {
 		for (; left > 0; left -= BLOCK_BYTES, offset += BLOCK_BYTES) {
-			load_block(disk.file, offset);
+			load_block(file, offset);
 			require(fwrite(block, left < BLOCK_BYTES ? left : BLOCK_BYTES, 1, stdout) == 1, "writing to the other side");
 		}
 	}
+}
+
+static void write_extents(int file, long long size)
+{
+	long long offset, left, unflushed = 0;
+	for (char line[64]; fgets(line, sizeof line, stdin) != NULL;) {
+		errno = EINVAL;
+		require(sscanf(line, "%lld %lld", &offset, &left) == 2 && offset >= 0 && left >= 0 && left <= size - offset, "reading an extent");
+		for (size_t length; left > 0; left -= length, offset += length) {
+			length = left < BLOCK_BYTES ? left : BLOCK_BYTES;
+			errno = EPIPE;
+			require(fread(block, length, 1, stdin) == 1, "reading from the other side");
+			if (memcmp(block, zeros, length) != 0)
+				write_all(file, block, length, offset);
+			/* Lets the disk work meanwhile, so that little is left for the final flush. */
+			if ((unflushed += length) >= WRITEBACK_BYTES) {
+				sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
+				unflushed = 0;
+			}
+		}
+	}
+	require(fsync(file) == 0, "writing the disk");
+}
+
+static void write_file(int folder, const char *name, const char *facts, const char *device)
+{
+	struct stat found;
+	long long size, mtime;
+	unsigned owner, group, mode;
+	errno = EINVAL;
+	require(sscanf(facts, "%lld %u %u %u %lld", &size, &owner, &group, &mode, &mtime) == 5 && size >= 0, "reading the arguments");
+	require(mknodat(folder, name, S_IFREG | 0600, 0) == 0 || (errno == EEXIST && device != NULL), "making the disk");
+	int file = open_plain(folder, name, O_RDWR, &found);
+	require(file >= 0 && (device != NULL || ftruncate(file, size) == 0), "sizing the disk");
+	struct disk disk = device == NULL ? (struct disk){ file, size, false } : open_device(device, O_RDWR);
+	errno = EFBIG;
+	require(size <= disk.size, "the disk is larger than the volume");
+	write_extents(disk.file, size);
+	struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { mtime, 0 } };
+	require(fchown(file, owner, group) == 0 && fchmod(file, mode & 0666) == 0 && futimens(file, times) == 0, "setting the owner");
 }
 
 int main(int argc, char **argv)
@@ -372,7 +415,11 @@ int main(int argc, char **argv)
 	} else if (argc == 3 && strcmp(argv[1], "map") == 0) {
 		print_map(argv[2]);
 	} else if (argc == 3 && strcmp(argv[1], "read") == 0) {
-		print_parts(argv[2]);
+		print_parts(open_device(argv[2], O_RDONLY).file);
+	} else if (argc == 4 && strcmp(argv[1], "read") == 0) {
+		print_parts(open_plain(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], O_RDONLY, &(struct stat){ 0 }));
+	} else if ((argc == 5 || argc == 6) && strcmp(argv[1], "write") == 0) {
+		write_file(open(argv[2], O_DIRECTORY | O_NOFOLLOW), argv[3], argv[4], argc == 6 ? argv[5] : NULL);
 	} else {
 		fprintf(stderr, "muster-blocks: use it as native/muster-blocks/muster-blocks.c says\n");
 		return 2;

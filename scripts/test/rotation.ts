@@ -29,6 +29,7 @@ export const notInCi: Readonly<Record<string, string>> = {
   'long/clients/log-and-metric-tools.test.ts': needsConda,
   'long/clients/opentofu.test.ts': needsConda,
   'long/clients/pages.test.ts': needsConda,
+  'long/backups/restic-reader.test.ts': needsConda,
   'long/backups/slow-destination.test.ts': needsConda,
   'long/hosts/stock-host.test.ts': needsConda,
   'long/hosts/architectures.test.ts': needsDownload,

@@ -1,9 +1,11 @@
 import { Readable } from 'node:stream';
+import { crc32 } from 'node:zlib';
+import type { KnownRange } from '../api/storage/known-range.ts';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
 import { backupHeaderFormats, type BackupIndex, type BackupHeader, type StoredFile } from './backup-index.ts';
 import type { BackupKey } from './encryption.ts';
 import { measureDigestAndSize } from './measure.ts';
-import { reassembleDiskFromPieces } from './pieces/reassemble-disk-from-pieces.ts';
+import { addHeaderToChecksum } from './pieces-checksum.ts';
 import { Repository } from './restic/repository.ts';
 import type { Chunks, BackupStore } from './backup-store.ts';
 
@@ -43,6 +45,7 @@ export class BackupDirectory {
   readonly #backupStore: BackupStore;
   readonly #id: string;
   readonly #key: BackupKey | undefined;
+  #repository: Repository | undefined;
 
   constructor(backupStore: BackupStore, id: string, key?: BackupKey) {
     this.#backupStore = backupStore;
@@ -57,26 +60,45 @@ export class BackupDirectory {
     return { file, ...measured.finish() };
   }
 
-  /** Throws at the end of the file if the checksum does not match. */
-  async *read({ file, digest, restic, sizeBytes }: StoredFile, signal: AbortSignal): Chunks {
+  /** Throws at the end of the file if the checksum does not match. A file in restic is fetched only where `known` differs. */
+  async *read(
+    { file, digest, restic, sizeBytes }: StoredFile,
+    signal: AbortSignal,
+    known?: KnownRange,
+  ): Chunks {
     const damaged = new Error(
       `${this.#id}/${restic ? file : this.#nameOf(file)} is damaged: checksum mismatch`,
     );
-    if (restic?.pieces !== undefined) {
-      const dump = this.openRepository(restic.repository).read(restic.snapshot, file, { signal });
-      const found = yield* reassembleDiskFromPieces(Buffer.from(restic.head ?? '', 'base64'), dump);
-      if (found.crc32 !== restic.pieces.crc32 || found.sizeBytes !== sizeBytes) throw damaged;
+    const head = Buffer.from(restic?.head ?? '', 'base64');
+    const shifted = known && { ...known, startBytes: known.startBytes - head.length };
+    const body = restic
+      ? this.openRepository(restic.repository).read(
+          { snapshot: restic.snapshot, file, known: shifted },
+          signal,
+        )
+      : await this.#open(file, signal);
+    if (restic?.pieces === undefined) {
+      const measured = measureDigestAndSize(prepend(head, body));
+      yield* measured.chunks;
+      if (measured.finish().digest !== digest) throw damaged;
       return;
     }
-    const measured = measureDigestAndSize(
-      restic ? this.#readSnapshot(file, restic, signal) : await this.#open(file, signal),
-    );
-    yield* measured.chunks;
-    if (measured.finish().digest !== digest) throw damaged;
+    let checksum = 0;
+    let readBytes = head.length;
+    if (head.length > 0) yield head;
+    for await (const chunk of body) {
+      checksum = crc32(chunk, checksum);
+      readBytes += chunk.length;
+      yield chunk;
+    }
+    if (addHeaderToChecksum(checksum, head) !== restic.pieces.crc32 || readBytes !== sizeBytes) throw damaged;
   }
 
   openRepository(name: string): Repository {
-    return new Repository({ backupStore: this.#backupStore, key: this.#key }, name);
+    // Opening one derives its key and loads its index, so the last one is kept.
+    if (this.#repository?.files.name !== name)
+      this.#repository = new Repository({ backupStore: this.#backupStore, key: this.#key }, name);
+    return this.#repository;
   }
 
   async check(stored: StoredFile, signal: AbortSignal, onChunk?: () => void): Promise<void> {
@@ -151,15 +173,6 @@ export class BackupDirectory {
     return this.#key === undefined ? file : `${file}.age`;
   }
 
-  async *#readSnapshot(
-    file: string,
-    { repository, snapshot, head = '' }: NonNullable<StoredFile['restic']>,
-    signal: AbortSignal,
-  ): Chunks {
-    if (head !== '') yield Buffer.from(head, 'base64');
-    yield* this.openRepository(repository).read(snapshot, file, { signal });
-  }
-
   async #open(file: string, signal: AbortSignal): Promise<Chunks> {
     const name = this.#nameOf(file);
     const chunks = ownFile.test(name) ? await this.#backupStore.open(this.#id, name, signal) : undefined;
@@ -170,6 +183,11 @@ export class BackupDirectory {
     });
     return failingAs(`${this.#id}/${name} is damaged, or cannot be read`, plain);
   }
+}
+
+async function* prepend(head: Buffer, chunks: Chunks): Chunks {
+  if (head.length > 0) yield head;
+  yield* chunks;
 }
 
 async function* failingAs(message: string, chunks: Chunks): Chunks {

@@ -9,6 +9,8 @@ export const backupHeaderFormats = {
   Incremental: 'muster-cluster-backup/2',
   /** An Incremental backup that has a disk in pieces. */
   Pieces: 'muster-cluster-backup/3',
+  /** An Incremental backup that has `moreRepositories`. */
+  Spread: 'muster-cluster-backup/4',
 } as const;
 
 /** A backup's unencrypted summary. It is written first, and again after the backup is verified. */
@@ -26,9 +28,11 @@ export interface BackupHeader {
   /** For an Incremental backup: the directory of its repository, and how many bytes it added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
+  /** The repositories of the disks that `repository` has no room for. The store and the images are always in that one. */
+  readonly moreRepositories?: readonly string[] | undefined;
   /** The restic snapshots of its images. Later backups use them too, so they may outlast the backup of their tag. */
   readonly imageSnapshots?: readonly string[] | undefined;
-  /** Which of the 50 subsets of the restic repository's data was read back and verified during this backup. */
+  /** Which of the 50 subsets of each restic repository's data was read back and verified during this backup. */
   readonly checkedPart?: number | undefined;
   /** The backup's schedule selects namespaces or labels, so the backup does not contain every disk. */
   readonly isSelective?: true | undefined;
@@ -80,7 +84,22 @@ export interface BackupIndex {
   readonly store: StoredFile;
   readonly items: readonly BackupItem[];
   /** What the backup should contain but does not. */
-  readonly missing: readonly (BackupSubject & { readonly reason: string })[];
+  readonly missing: readonly MissingItem[];
+}
+
+export interface MissingItem extends BackupSubject {
+  readonly reason: string;
+  /** Where the disk would have gone, and where the next backup finds its earlier data. */
+  readonly repository?: string | undefined;
+}
+
+/** Whether this is a valid repository name. A backup's damaged summary file may contain an invalid one. */
+export function isRepositoryName(name: unknown): name is string {
+  return typeof name === 'string' && /^[a-z][a-z\d-]*\.restic$/.test(name);
+}
+
+export function listRepositories(label: BackupHeader | undefined): readonly string[] {
+  return [label?.repository, label?.moreRepositories].flat().filter(isRepositoryName);
 }
 
 const words = { Image: 'image', Instance: 'instance', StorageVolume: 'volume' } as const;

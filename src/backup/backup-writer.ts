@@ -4,24 +4,22 @@ import { ignoreReasons } from '../api/api-error.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { resourcePath } from '../api/resource.ts';
+import type { Clock } from '../base/clock.ts';
+import { FairQueue } from '../base/fair-queue.ts';
+import { repeat } from '../base/repeat.ts';
+import { withQuery } from '../runtime/request.ts';
 import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
 import { nameDiskFile, storeArchiveName, type BackupDirectory } from './backup-directory.ts';
-import {
-  nameResticFile,
-  type BackupHeader,
-  type StoredFile,
-  type BackupSubject,
-  type BackupItem,
-} from './backup-index.ts';
+import { nameResticFile, type StoredFile, type BackupSubject, type BackupItem } from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 import { openImage, openSnapshot, requireMemberEndpoint, type DiskStreamDeps } from './open-content.ts';
-import type { Repository } from './restic/repository.ts';
+import type { BackupRepositories } from './restic/backup-repositories.ts';
 import { saveContent, type SavedContent, type SaveProgressOptions } from './restic/save-content.ts';
 import { findUnchangedImage } from './shared-images.ts';
 
 /** Writes and verifies the content of one backup, in one of the formats. */
 export interface BackupWriter {
-  /** Whether the writer may save a disk at the same time as the store or an image. */
+  /** Whether the writer may save several disks at once, beside the store or an image. */
   readonly isConcurrent: boolean;
   saveStore(archive: Buffer, transfer: SaveProgressOptions): Promise<StoredFile>;
   /** Saves the content of an instance, volume or image. `snapshot` is undefined for an image. */
@@ -39,11 +37,8 @@ export interface DiskWarning {
 }
 
 interface IncrementalOrder {
-  readonly repository: Repository;
-  readonly label: BackupHeader;
-  /** Resolves when the repository exists. */
-  readonly created: Promise<void>;
-  /** The images that the repository has from the last backup. */
+  readonly repositories: BackupRepositories;
+  /** The images that the main repository has from the last backup. */
   readonly savedImages: readonly BackupItem[];
   readonly warn: (subject: BackupSubject, warning: DiskWarning) => void;
 }
@@ -56,6 +51,9 @@ export interface DiskBackupStatusLine {
   readonly saved?: SavedContent;
   readonly failure?: string;
 }
+
+/** Each disk or image that the schedule's member saves itself needs a restic there. */
+const maxRelays = 4;
 
 export function createFullWriter(deps: DiskStreamDeps, directory: BackupDirectory): BackupWriter {
   async function save(
@@ -83,29 +81,32 @@ export function createFullWriter(deps: DiskStreamDeps, directory: BackupDirector
 
 export function createIncrementalWriter(
   deps: DiskStreamDeps,
-  { repository, label, created, savedImages, warn }: IncrementalOrder,
+  { repositories, savedImages, warn }: IncrementalOrder,
 ): BackupWriter {
+  const { label } = repositories;
   const relayed = new Set<string | undefined>();
+  const relays = new FairQueue({ workers: maxRelays });
   return {
     isConcurrent: true,
     async saveStore(archive, transfer) {
-      await created;
       return saveContent(
-        repository,
+        await repositories.open(),
         { label, file: storeArchiveName, chunks: Readable.from([archive]) },
         transfer,
       );
     },
     async saveItem(subject, snapshot, transfer) {
-      await created;
       const { signal } = transfer;
+      const repository = await whileQueued(deps.clock, transfer, repositories.open(subject));
       const unchanged = await findUnchangedImage(deps, savedImages, subject, signal);
       if (unchanged !== undefined) return unchanged;
       if (snapshot !== undefined && !relayed.has(snapshot.status?.member)) {
-        const saved = await askMemberToSend(deps, snapshot, transfer, (warning) => warn(subject, warning));
+        const order = { snapshot, repository: repository.files.name };
+        const saved = await askMemberToSend(deps, order, transfer, (warning) => warn(subject, warning));
         if (saved !== undefined) return saved;
         relayed.add(snapshot.status?.member);
       }
+      using _ = await whileQueued(deps.clock, transfer, relays.take(subject.namespace, signal));
       const { chunks, metadataBytes } = await (snapshot
         ? openSnapshot(deps, snapshot, signal, 'none')
         : openImage(deps, subject, signal));
@@ -115,18 +116,23 @@ export function createIncrementalWriter(
   };
 }
 
+/** The wait counts as progress, because the work that it waits for has its own deadline. */
+function whileQueued<T>(clock: Clock, { onProgress }: SaveProgressOptions, wait: Promise<T>): Promise<T> {
+  return wait.finally(repeat(clock, () => 60_000, onProgress));
+}
+
 /** Returns undefined if the snapshot's member cannot reach the destination. */
 async function askMemberToSend(
   deps: DiskStreamDeps,
-  { metadata, status }: Snapshot,
+  { snapshot, repository }: { readonly snapshot: Snapshot; readonly repository: string },
   { signal, onProgress }: SaveProgressOptions,
   warn: (warning: DiskWarning) => void,
 ): Promise<SavedContent | undefined> {
-  const member = status?.member ?? '';
-  const request = { method: 'PUT', path: `${resourcePath(snapshots, metadata)}/backup` } as const;
+  const member = snapshot.status?.member ?? '';
+  const path = withQuery(`${resourcePath(snapshots, snapshot.metadata)}/backup`, { repository });
   const response = await sendStreamingRequest(
     await requireMemberEndpoint(deps, member, signal),
-    request,
+    { method: 'PUT', path },
     signal,
   ).catch(ignoreReasons('Conflict'));
   if (response === undefined) return undefined;

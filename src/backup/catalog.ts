@@ -15,6 +15,10 @@ export function nameBackup(schedule: string, nowMs: number): string {
   return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
 }
 
+export function scheduleOfBackup(id: string): string {
+  return id.replace(/-\d{8}-\d{6}-[\da-f]{6}$/, '');
+}
+
 /** Splits the path of one backup's directory into its destination and ID. Returns undefined if the name is not a backup ID. */
 export function splitBackupDirectory(
   directory: string,

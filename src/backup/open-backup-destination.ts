@@ -37,10 +37,11 @@ export interface BackupDestination {
 
 export async function openBackupDestination(
   deps: DestinationDeps,
-  { spec, status }: BackupSchedule,
+  schedule: BackupSchedule,
   signal: AbortSignal,
 ): Promise<BackupDestination> {
-  const { to, region, credentialsSecretName = '', keySecretName } = spec;
+  const { spec, status } = schedule;
+  const { to, region, credentialsSecretName = '' } = spec;
   refuseIfIsolated(`use ${to}`);
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
   const resolved = isBucket(to) ? undefined : await deps.resolvePath(to, signal);
@@ -53,9 +54,17 @@ export async function openBackupDestination(
   };
   const backupStore = await openBackupStore(to, readAccess, resolved);
   const versionList = status?.versionList?.to === to ? status.versionList : undefined;
-  if (keySecretName === undefined) return { backupStore, key: undefined, versionList };
+  return { backupStore, key: await readScheduleKey(deps, schedule, signal), versionList };
+}
+
+export async function readScheduleKey(
+  deps: DestinationDeps,
+  { spec: { keySecretName } }: BackupSchedule,
+  signal: AbortSignal,
+): Promise<BackupKey | undefined> {
+  if (keySecretName === undefined) return undefined;
   const { need } = await readSecret(deps, keySecretName, signal);
-  return { backupStore, key: await parseKey(need('key'), `Secret ${keySecretName}`), versionList };
+  return parseKey(need('key'), `Secret ${keySecretName}`);
 }
 
 /** Opens a finished backup of either format with its schedule's credentials and key. */
@@ -84,7 +93,8 @@ export async function readLockedList(
     : undefined;
 }
 
-async function chooseStore(
+/** Returns the destination as the backup was locked, if it is. */
+export async function chooseStore(
   destination: BackupDestination,
   id: string,
   signal: AbortSignal,

@@ -30,6 +30,7 @@ import {
   buildStatusDuringRun,
   type FinishedRun,
 } from './plan-schedule.ts';
+import { disksPerRepository } from './restic/assign-repositories.ts';
 import { runBackup } from './run-backup.ts';
 import type { TakeBackupDeps } from './take-backup.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
@@ -155,7 +156,9 @@ async function run(
   };
   const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
   const sharesImages = hasFeature(cluster?.status, 'changeTracking');
-  const backUp = () => runBackup(deps, { place, spec, label, report: notify, warn, sharesImages }, signal);
+  const spread = hasFeature(cluster?.status, 'severalRepositories') && { disksPerRepository };
+  const backUp = () =>
+    runBackup(deps, { place, spec, label, report: notify, warn, sharesImages, ...spread }, signal);
   const { lockDays } = spec;
   if (lockDays === undefined) return backUp();
   const { backupStore, key, versionList: previous } = place;

@@ -7,19 +7,16 @@ import {
   type BackupIndex,
   type BackupHeader,
   listMissingBackupItems,
+  listRepositories,
   type BackupSubject,
   nameSubject,
 } from './backup-index.ts';
 import { createFullWriter, createIncrementalWriter, type DiskWarning } from './backup-writer.ts';
-import { listBackups, listBackupsOfSameSchedule } from './catalog.ts';
-import { chooseRepository } from './restic/choose-repository.ts';
+import { removeBackups } from './remove-backups.ts';
+import { BackupRepositories } from './restic/backup-repositories.ts';
+import { chooseRepositories } from './restic/choose-repositories.ts';
 import { findRestic } from './restic/launch-restic.ts';
-import {
-  isRepositoryName,
-  Repository,
-  type RepositoryLocation,
-  type ResticOperationOptions,
-} from './restic/repository.ts';
+import { Repository, type RepositoryLocation, type ResticOperationOptions } from './restic/repository.ts';
 import { listExpired } from './retention.ts';
 import { listImageSnapshots, listSavedImages } from './shared-images.ts';
 import { takeBackup, type BackupRequest, type CompletedBackup, type TakeBackupDeps } from './take-backup.ts';
@@ -37,6 +34,8 @@ export interface BackupRun extends Pick<BackupRequest, 'report'> {
   ) => void;
   /** False while a member of an earlier release may prune: it would remove an image with the backup that saved it. */
   readonly sharesImages?: boolean;
+  /** Absent while a member of an earlier release may run the schedule, which knows only one repository. */
+  readonly disksPerRepository?: number | undefined;
 }
 
 /** Writes one backup, and then removes those that have expired. */
@@ -55,14 +54,16 @@ export async function runBackup(
     });
   const isIncremental = run.label.format === backupHeaderFormats.Incremental;
   if (isIncremental) await findRestic();
-  const chosen = isIncremental ? await inTime((work) => chooseRepository(place, run.label, work)) : undefined;
+  const chosen = isIncremental
+    ? await inTime((work) => chooseRepositories(place, run.label, work))
+    : undefined;
   if (chosen?.damage !== undefined)
     warn(
       'RepositoryDamaged',
       `starting a new repository; run "muster backup verify" on earlier backups, because ${chosen.damage}`,
     );
-  const label = { ...run.label, repository: chosen?.name, checkedPart: chosen?.checkedPart };
-  const repository = chosen && new Repository(place, chosen.name);
+  const repositories = chosen && new BackupRepositories({ place, label: run.label, chosen, signal, inTime });
+  const label = repositories?.label ?? run.label;
   const directory = new BackupDirectory(place.backupStore, label.id, place.key);
   const garbage = { hasRemoved: false, hasFailed: true };
   const remove = async (...args: Parameters<typeof removeBackups>): Promise<void> => {
@@ -73,7 +74,7 @@ export async function runBackup(
   };
   const removeUnfinished = (work: ResticOperationOptions): Promise<void> =>
     remove(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
-  // Write our summary before removing interrupted backups, so that their repository stays referenced. If that fails, as on a
+  // Write our summary before removing interrupted backups, so that their repositories stay referenced. If that fails, as on a
   // full disk, remove them first.
   await inTime((work) =>
     directory
@@ -81,33 +82,40 @@ export async function runBackup(
       .catch(() => removeUnfinished(work).then(() => directory.writeLabel(label, work.signal))),
   );
   await cleanUp(removeUnfinished);
-  // restic takes seconds to create a repository. Meanwhile the store is tested and the first disk is captured.
-  const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
-  const settled = created.catch(() => undefined);
+  // Meanwhile the store is tested and the first disks are captured.
+  repositories?.create();
   const notes: string[] = [];
   const warnOf = (subject: BackupSubject, { reason, message }: DiskWarning): void => {
     warn(reason, `${nameSubject(subject)}: ${message}`);
     if (reason === 'ChangeMissed') notes.push(`${nameSubject(subject)}: ${message}`);
   };
-  const last = run.sharesImages === true ? chosen?.last : undefined;
-  const savedImages = repository
-    ? await inTime((work) => listSavedImages(place, repository, last, work))
-    : [];
-  const writer = repository
-    ? createIncrementalWriter(deps, { repository, label, created, savedImages, warn: warnOf })
+  const { last } = chosen ?? {};
+  const lastIndex = last && (await inTime((work) => readLastIndex(place, last, work)));
+  const savedImages =
+    chosen?.existing.has(chosen.main) === true && run.sharesImages === true
+      ? await inTime((work) => listSavedImages(new Repository(place, chosen.main), last, lastIndex, work))
+      : [];
+  const writer = repositories
+    ? createIncrementalWriter(deps, { repositories, savedImages, warn: warnOf })
     : createFullWriter(deps, directory);
+  const prepare = async (subjects: readonly BackupSubject[]): Promise<void> => {
+    if (repositories === undefined || run.disksPerRepository === undefined) return;
+    repositories.assign(subjects, lastIndex, run.disksPerRepository);
+    if (listRepositories(repositories.label).length === listRepositories(label).length) return;
+    await inTime((work) => directory.writeLabel(repositories.label, work.signal));
+    repositories.create();
+  };
   try {
-    const index = await takeBackup(
-      deps,
-      { writer, schedule: label.schedule, selection: spec, report },
-      signal,
-    );
-    const imageSnapshots = repository && run.sharesImages === true ? listImageSnapshots(index) : undefined;
-    const finished = finishLabel({ ...label, imageSnapshots }, index);
+    const request = { writer, prepare, schedule: label.schedule, selection: spec, report };
+    const taken = await takeBackup(deps, request, signal);
+    const missing = taken.missing.map((one) => ({ ...one, repository: repositories?.nameOf(one) }));
+    const index = { ...taken, missing };
+    const imageSnapshots = repositories && run.sharesImages === true ? listImageSnapshots(index) : undefined;
+    const finished = finishLabel({ ...(repositories?.label ?? label), imageSnapshots }, index);
     const total = index.items.length + index.missing.length;
     await report('finishing', { done: total, total });
     await inTime(async (work) => {
-      await repository?.requireSnapshots(listSnapshots(index), work);
+      await repositories?.requireSnapshots(index, work);
       await directory.writeIndex(index, work.signal);
       await directory.writeLabel(finished, work.signal);
     });
@@ -117,15 +125,20 @@ export async function runBackup(
     garbage.hasFailed = index.missing.length > 0;
     return { label: finished, index, warning: notes[0] };
   } finally {
-    await settled;
+    await repositories?.waitUntilCreated();
     // Prunes even after a failure, because the data of failed runs may be what fills the destination.
-    if (chosen?.isNew === false && (garbage.hasRemoved || garbage.hasFailed) && !signal.aborted)
-      await cleanUp(async (work) => report('pruning').then(() => repository?.prune(work)));
+    if ((chosen?.existing.size ?? 0) > 0 && (garbage.hasRemoved || garbage.hasFailed) && !signal.aborted)
+      await cleanUp(async (work) => report('pruning').then(() => repositories?.prune(work)));
   }
 }
 
-function listSnapshots({ store, items }: BackupIndex): readonly string[] {
-  return [store, ...items].flatMap(({ restic }) => restic?.snapshot ?? []);
+/** Damage to the last backup must not fail the next. */
+function readLastIndex(
+  { backupStore, key }: RepositoryLocation,
+  last: BackupHeader,
+  { signal }: ResticOperationOptions,
+): Promise<BackupIndex | undefined> {
+  return new BackupDirectory(backupStore, last.id, key).readIndex(signal).catch(() => undefined);
 }
 
 function finishLabel(label: BackupHeader, { store, items, missing }: BackupIndex): BackupHeader {
@@ -135,47 +148,11 @@ function finishLabel(label: BackupHeader, { store, items, missing }: BackupIndex
   const state = listMissingBackupItems({ items, missing }).length === 0 ? 'Complete' : 'Partial';
   const captures = items.filter(({ kind }) => kind !== 'Image').map(({ capture }) => capture);
   const { consistency } = captures.length === 0 ? {} : combineCaptures(captures);
-  const format = items.some(({ restic }) => restic?.pieces !== undefined)
-    ? backupHeaderFormats.Pieces
-    : label.format;
-  return { ...label, format, state, sizeBytes, addedBytes, consistency };
+  return { ...label, format: chooseOldestFormat(label, items), state, sizeBytes, addedBytes, consistency };
 }
 
-/**
- * Removes the backups that `choose` picks from `current`'s schedule, and the repositories that only they use. A backup's
- * summary file goes last, so that the next run can finish an interrupted removal. Repositories that stay need a later prune.
- * Returns whether there were any.
- */
-async function removeBackups(
-  place: RepositoryLocation,
-  current: BackupHeader,
-  choose: (siblings: readonly BackupHeader[]) => readonly BackupHeader[],
-  work: ResticOperationOptions,
-): Promise<boolean> {
-  const { backupStore } = place;
-  const { signal, onProgress } = work;
-  const labels = await listBackups(backupStore, signal);
-  const chosen = choose(listBackupsOfSameSchedule(labels, current));
-  const remaining = [current, ...labels.filter((one) => !chosen.includes(one))];
-  const listShared = ({ imageSnapshots = [] }: BackupHeader): readonly string[] => imageSnapshots;
-  const directoryOf = ({ id }: BackupHeader): BackupDirectory => new BackupDirectory(backupStore, id);
-  for (const one of chosen) await directoryOf(one).invalidate(one, signal);
-  for (const [name, users] of Map.groupBy(chosen, ({ repository }) => repository)) {
-    if (!isRepositoryName(name)) continue;
-    const repository = new Repository(place, name);
-    if (!remaining.some((one) => one.repository === name))
-      await repository.files.removeAll(signal, onProgress);
-    // Only the current repository is edited. An older one may have another key or be damaged, and goes with its last backup.
-    else if (name === current.repository)
-      await repository.forget(
-        users.map(({ id }) => id),
-        work,
-        { also: users.flatMap(listShared), kept: remaining.flatMap(listShared) },
-      );
-  }
-  for (const one of chosen) {
-    await directoryOf(one).remove(signal);
-    onProgress?.();
-  }
-  return chosen.length > 0;
+/** So that as many releases as possible can read the backup. */
+function chooseOldestFormat(label: BackupHeader, items: BackupIndex['items']): BackupHeader['format'] {
+  if (label.moreRepositories !== undefined) return backupHeaderFormats.Spread;
+  return items.some(({ restic }) => restic?.pieces !== undefined) ? backupHeaderFormats.Pieces : label.format;
 }

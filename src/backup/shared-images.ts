@@ -1,9 +1,8 @@
 // An image never changes, so the backups in one repository share its restic snapshot.
 import { images } from '../api/generated/resources.ts';
-import { BackupDirectory } from './backup-directory.ts';
 import type { BackupIndex, BackupItem, BackupHeader, BackupSubject } from './backup-index.ts';
 import type { DiskStreamDeps } from './open-content.ts';
-import type { Repository, RepositoryLocation, ResticOperationOptions } from './restic/repository.ts';
+import type { Repository, ResticOperationOptions } from './restic/repository.ts';
 import type { SavedContent } from './restic/save-content.ts';
 
 /** Their IDs must fit into a backup's label. Further images are saved by each backup. */
@@ -18,17 +17,13 @@ export function listImageSnapshots({ items }: BackupIndex): readonly string[] {
 
 /** Returns the images of the last backup that the next one may use. */
 export async function listSavedImages(
-  { backupStore, key }: RepositoryLocation,
   repository: Repository,
   last: BackupHeader | undefined,
+  index: BackupIndex | undefined,
   work: ResticOperationOptions,
 ): Promise<readonly BackupItem[]> {
   if (last?.imageSnapshots === undefined || last.imageSnapshots.length === 0) return [];
   const usable = new Set(last.imageSnapshots).intersection(await repository.listSnapshots(work));
-  // Damage to the last backup must not fail the next.
-  const index = await new BackupDirectory(backupStore, last.id, key)
-    .readIndex(work.signal)
-    .catch(() => undefined);
   return (
     index?.items.filter(({ kind, restic }) => kind === 'Image' && usable.has(restic?.snapshot ?? '')) ?? []
   );

@@ -91,6 +91,10 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
   const inputSources = new SecretAndConfigMapWatches(deps.createInformer, deps.clock, signal);
   const loops = createLoops({ ...deps, arrivals, fetches, inputSources }, informers, jobs, importJobs);
   inputSources.onChange = (key) => loops.instances.queue.add(key);
+  host.offeredDisks.onOffer = (target) => {
+    const loop = { Instance: loops.instances, Snapshot: loops.snapshots }[target.kind] ?? loops.volumes;
+    loop.queue.add(formatKey(target));
+  };
   for (const { queue, keys } of Object.values(loops)) keys.feed(queue, signal);
   for (const kind of ['networks', 'pools', 'zones'] as const)
     requeueOnWitnessChange(informers, informers[kind]).feed(loops[kind].queue, signal);

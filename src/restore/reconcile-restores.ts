@@ -15,13 +15,12 @@ import { backupRestores as resource, backupSchedules, members } from '../api/gen
 import { isMemberOffline } from '../api/healing/is-member-offline.ts';
 import { mastersGroup, systemNamespace } from '../api/names.ts';
 import { readyCondition } from '../api/report-condition.ts';
-import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
+import { oneAtATime } from '../base/keyed-mutex.ts';
 import type { Logger } from '../base/logger.ts';
 import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { Random } from '../runtime/backoff.ts';
-import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import { createInformer } from '../runtime/create-informer.ts';
@@ -40,14 +39,11 @@ import { nameContentsSecret } from './sources/read-contents.ts';
 import { undoRefill, undoRestore } from './undo-restore.ts';
 
 export interface RestoreDeps extends RunDeps {
-  readonly clusterApi: ClusterApi;
   /** Authenticates as a controller. */
   readonly endpoint: ApiEndpoint;
   readonly endpointAs: (user: BackupRestoreUser) => ApiEndpoint;
   /** Selects the restores that run here, by `spec.member` of their schedule. The leader runs the others. */
   readonly member: string | undefined;
-  readonly memberName: string;
-  readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
@@ -149,6 +145,8 @@ async function attempt(
     requestedBy: of && requester.name,
     purges: true,
   } as const;
+  // The reports of concurrent disks would conflict.
+  const serially = oneAtATime();
   const buildJob = (signal: AbortSignal): RestoreJob => {
     const common = { namespace: to?.namespace ?? of?.namespace ?? systemNamespace, signal, lasting };
     return {
@@ -158,7 +156,7 @@ async function attempt(
       own: { ...own, ...common },
       async report(message, status, reporting = signal) {
         const reason = status?.phase ?? 'Running';
-        await writeStatus(deps, restore, { ...status }, { reason, message }, reporting);
+        await serially(() => writeStatus(deps, restore, { ...status }, { reason, message }, reporting));
       },
     };
   };
@@ -170,7 +168,7 @@ async function attempt(
   /** Undoes the restore. Returns false if it is too late for that. */
   const undo = async (message: string): Promise<boolean> => {
     const said = { reason: 'Undoing', message: `undoing its changes: ${message}` };
-    const { status } = await writeStatus(deps, restore, { upload: undefined }, said, lasting);
+    const { status } = await serially(() => writeStatus(deps, restore, { upload: undefined }, said, lasting));
     if (status?.committed === true) {
       progress.isCommitted = true;
       progress.unswapped = await finishSwaps(buildJob(lasting), status.restored ?? []);
@@ -204,7 +202,8 @@ async function attempt(
     const message = `${outcome?.message ?? 'it was interrupted'}; it could not be undone, and keeps its instances stopped until you delete it; status.restored lists what to check: ${describeError(error)}`;
     outcome = { phase: 'Failed', reason: 'UndoFailed', message };
   }
-  await writeStatus(deps, restore, { phase: outcome.phase }, outcome, lasting);
+  const last = outcome;
+  await serially(() => writeStatus(deps, restore, { phase: last.phase }, last, lasting));
   // If this deletion fails, the Secrets are garbage-collected later through their owner reference.
   for (const name of [nameContentsSecret(restore), namePlanSecret(restore)])
     await clusterApi.delete(secrets, name, {}, until);

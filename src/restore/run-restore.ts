@@ -17,7 +17,6 @@ import type { SnapshotOf } from '../api/generated/snapshot.ts';
 import { buildTargetReference } from '../api/operation.ts';
 import { readDiskID } from '../api/storage/disk-requests.ts';
 import type { StorageQuota } from '../api/storage/trash-drops.ts';
-import type { DestinationDeps } from '../backup/open-backup-destination.ts';
 import { describeError } from '../base/describe-error.ts';
 import { applyPlan, dryRunPlan } from './apply/apply-plan.ts';
 import { claimInstance, isClaimedBy, maxRestoreDurationMs } from './apply/claim-instances.ts';
@@ -34,10 +33,11 @@ import { findConflicts, planRefill } from './plan/plan-refill.ts';
 import { isOnline, type ClusterFacts, type RestorePlan, type InstanceOrVolume } from './plan/restore-plan.ts';
 import { listExistingObjects, patchIfUnchanged, type RestoreJob } from './restore-job.ts';
 import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
+import { findScheduledStream, type BackupSourceDeps } from './sources/scheduled-backup.ts';
 import type { PlanningSource } from './sources/source.ts';
 import { openTrashSource } from './sources/trash-source.ts';
 
-export interface RunDeps extends DestinationDeps {
+export interface RunDeps extends BackupSourceDeps {
   /** The free space in the data directory of a member, where it stages content. */
   readonly readStagingBytes: (member: string, signal: AbortSignal) => Promise<number>;
 }
@@ -72,7 +72,9 @@ export async function runRestore(deps: RunDeps, job: RestoreJob): Promise<Restor
     const plan = of && source && (await planWithClaims(deps, job, of, source));
     if (plan === undefined) await prepareRefill(job);
     reason = 'ItemsFailed';
-    const message = await (source && plan ? applyPlan(job, source, plan) : restoreIntoExistingObjects(job));
+    const message = await (source && plan
+      ? applyPlan(job, source, plan)
+      : restoreIntoExistingObjects(job, await findScheduledStream(deps, job)));
     return { phase: 'Succeeded', reason: 'Succeeded', message };
   } catch (error) {
     if (error instanceof IncompleteRestoreError) return describeIncomplete(error);
@@ -118,7 +120,7 @@ async function planWithClaims(
     const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     // A moving instance needs its space on the target, which the next round checks. Its source may be evacuated.
     const isMoving = unclaimed.some(({ status }) => status?.move !== undefined);
-    const plan = isMoving ? draft : await withSpace(deps, job, facts, draft);
+    const plan = isMoving ? draft : await withSpace(deps, job, facts, { plan: draft, source });
     checkDiskID(job, (of.kind === 'Instance' ? plan.instances : plan.volumes)[0]?.existing);
     await dryRunPlan(job, plan);
     await checkRivals(
@@ -135,11 +137,12 @@ async function withSpace(
   deps: RunDeps,
   job: RestoreJob,
   facts: ClusterFacts,
-  plan: RestorePlan,
+  { plan, source }: { readonly plan: RestorePlan; readonly source: PlanningSource },
 ): Promise<RestorePlan> {
   const items = hasFeature(facts, 'trashSwaps') ? await listAll(job.own, trashItems) : [];
   const quotas = await listAll<StorageQuota>(job.own, resourceQuotas);
-  const drops = checkSpace(facts, plan, await readStaging(deps, job, facts), { items, quotas });
+  const sized = { ...plan, isStreamed: source.stream !== undefined };
+  const drops = checkSpace(facts, sized, await readStaging(deps, job, facts), { items, quotas });
   // The requester may not be allowed to know the items of other namespaces.
   const notes = drops.map(
     ({ metadata: { name, namespace } }) =>
@@ -172,7 +175,7 @@ async function prepareRefill({ own, restore, report }: RestoreJob): Promise<void
 function openSource(deps: RunDeps, job: RestoreJob, of: BackupRestoreOf): Promise<PlanningSource> {
   const { schedule, trashItem } = job.restore.spec;
   if (trashItem !== undefined) return openTrashSource(job, trashItem);
-  return schedule === undefined ? openUploadSource(job) : openBackupSource(deps, job, of, schedule);
+  return schedule === undefined ? openUploadSource(deps, job) : openBackupSource(deps, job, of, schedule);
 }
 
 async function readFacts(job: RestoreJob, of: BackupRestoreOf): Promise<ClusterFacts> {

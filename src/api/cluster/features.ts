@@ -30,7 +30,9 @@ const features = {
   },
   memberStates: { level: 7, summary: 'the member states Pending and Unreachable' },
   passiveStatus: { level: 7, summary: 'observedGeneration of Identities and ImageRemotes' },
+  severalRepositories: { level: 7, summary: "spreading a schedule's disks over several restic repositories" },
   standbyChecks: { level: 7, summary: 'checking that a standby copy exists before a healing' },
+  streamedRestores: { level: 7, summary: 'restores that need no staged copy of a disk' },
 } as const;
 
 export type Feature = keyof typeof features;

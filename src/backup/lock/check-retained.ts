@@ -1,5 +1,5 @@
 import { listOpeningPaths } from '../backup-directory.ts';
-import type { BackupHeader } from '../backup-index.ts';
+import { listRepositories, type BackupHeader } from '../backup-index.ts';
 import type { FileVersion } from '../backup-store.ts';
 import { chooseVersionsToLock, isPrunable } from './choose-versions.ts';
 import { findTopDirectory } from './compare-lists.ts';
@@ -16,7 +16,7 @@ export interface BucketState {
   readonly found: readonly FileVersion[];
   /** The files of the last list. */
   readonly known: readonly LockedFile[];
-  readonly currentRepository: string | undefined;
+  readonly currentRepositories: readonly string[];
 }
 
 export interface CheckedBackups {
@@ -32,50 +32,51 @@ const nameVersion = ({ path, versionId }: FileVersion | LockedFile): string => `
 /** Decides which retained backups are whole, and which versions keep them so. */
 export function checkRetainedBackups(
   retained: readonly RetainedBackup[],
-  { found, known, currentRepository }: BucketState,
+  { found, known, currentRepositories }: BucketState,
 ): CheckedBackups {
   const existing = new Set(found.map(nameVersion));
   const current = new Set(found.filter(({ isCurrent }) => isCurrent).map(nameVersion));
-  const available = new Map(chooseVersionsToLock(found, known, undefined).map((file) => [file.path, file]));
+  const available = new Map(chooseVersionsToLock(found, known, []).map((file) => [file.path, file]));
   const knownIn = Map.groupBy(known, ({ path }) => findTopDirectory(path));
-  const hasLostFile = (directory = ''): boolean =>
+  const hasLostFile = (directory: string): boolean =>
     (knownIn.get(directory) ?? []).some((file) => !existing.has(nameVersion(file)));
   const isHidden = (path: string): boolean => {
     const file = available.get(path);
     return file !== undefined && !current.has(nameVersion(file));
   };
   // A prune takes the data of a deleted snapshot for unused.
-  const mayBePruned = ({ label, needs }: RetainedBackup): boolean =>
-    (needs ?? []).some((path) => findTopDirectory(path) === label.repository && isHidden(path));
+  const listPossiblyPruned = ({ label, needs = [] }: RetainedBackup): readonly string[] => {
+    const hidden = new Set(needs.filter(isHidden).map(findTopDirectory));
+    return listRepositories(label).filter((name) => hidden.has(name));
+  };
   const isLost = (backup: RetainedBackup): boolean => {
     const { label, needs = listOpeningPaths(label) } = backup;
     return (
       needs.some((path) => !available.has(path)) ||
       hasLostFile(label.id) ||
-      (mayBePruned(backup) && hasLostFile(label.repository))
+      listPossiblyPruned(backup).some(hasLostFile)
     );
   };
 
   const backups = retained.filter((one) => !isLost(one));
-  const keepsPruned = backups.some(
-    (one) => one.label.repository === currentRepository && (one.needs === undefined || mayBePruned(one)),
+  const keepingPruned = new Set(
+    backups.flatMap((one) => (one.needs ? listPossiblyPruned(one) : listRepositories(one.label))),
   );
+  const prunable = currentRepositories.filter((name) => !keepingPruned.has(name));
   const ids = new Set(backups.map(({ label }) => label.id));
-  const repositories = new Set(backups.map(({ label }) => label.repository));
+  const repositories = new Set(backups.flatMap(({ label }) => listRepositories(label)));
   const knownPaths = new Set(known.map(({ path }) => path));
   // A file that appears beside those of a listed backup is not Muster's, and would make its lists conflict.
-  const files = chooseVersionsToLock(found, known, keepsPruned ? undefined : currentRepository).filter(
-    ({ path }) => {
-      const directory = findTopDirectory(path);
-      return (
-        repositories.has(directory) ||
-        (ids.has(directory) && (knownPaths.has(path) || !knownIn.has(directory)))
-      );
-    },
-  );
+  const files = chooseVersionsToLock(found, known, prunable).filter(({ path }) => {
+    const directory = findTopDirectory(path);
+    return (
+      repositories.has(directory) || (ids.has(directory) && (knownPaths.has(path) || !knownIn.has(directory)))
+    );
+  });
 
   const currentPaths = new Set(found.filter(({ isCurrent }) => isCurrent).map(({ path }) => path));
-  const isPruned = (path: string): boolean => isPrunable(path, currentRepository) && !currentPaths.has(path);
+  const isPruned = (path: string): boolean =>
+    isPrunable(path, currentRepositories) && !currentPaths.has(path);
   const needed = new Set(backups.flatMap(({ needs = [] }) => needs));
   const changed = files.filter(({ path }) => isHidden(path) && (needed.has(path) || !isPruned(path)));
   const lost = retained.filter((one) => !backups.includes(one));

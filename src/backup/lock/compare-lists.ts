@@ -1,7 +1,7 @@
 // Anyone with the bucket's credentials can add a list, and on some servers give it any time. So nothing in the bucket tells
 // which of two conflicting lists is genuine. See ADR 270.
 import { isDeepStrictEqual } from 'node:util';
-import type { BackupHeader } from '../backup-index.ts';
+import { listRepositories, type BackupHeader } from '../backup-index.ts';
 import type { LockedFile, VersionList } from './version-list.ts';
 
 /** What a list says about its backups. It may omit the data of a repository, unless another list names other versions of it. */
@@ -28,7 +28,7 @@ export function indexClaims({ backups, files }: Pick<VersionList, 'backups' | 'f
   };
 }
 
-/** Both lists have the backup. Its own files never change. Its repository gains and loses files, but none is overwritten. */
+/** Both lists have the backup. Its own files never change. Its repositories gain and lose files, but none is overwritten. */
 export function agreeOnBackup(one: Claims, other: Claims, id: string): boolean {
   const label = one.backups.get(id);
   const agreeOnSharedFiles = (directory: string): boolean =>
@@ -41,7 +41,7 @@ export function agreeOnBackup(one: Claims, other: Claims, id: string): boolean {
     isDeepStrictEqual(label, other.backups.get(id)) &&
     isDeepStrictEqual(listOwnPaths(one), listOwnPaths(other)) &&
     agreeOnSharedFiles(id) &&
-    agreeOnSharedFiles(label?.repository ?? '')
+    listRepositories(label).every(agreeOnSharedFiles)
   );
 }
 

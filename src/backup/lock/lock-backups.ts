@@ -4,11 +4,10 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { BackupDirectory } from '../backup-directory.ts';
-import type { BackupHeader } from '../backup-index.ts';
+import { listRepositories, type BackupHeader } from '../backup-index.ts';
 import type { BackupStore, FileVersion, VersionedStore } from '../backup-store.ts';
 import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';
 import type { BackupKey } from '../encryption.ts';
-import { isRepositoryName } from '../restic/repository.ts';
 import { listExpired, type Retention } from '../retention.ts';
 import { checkRetainedBackups, type CheckedBackups, type RetainedBackup } from './check-retained.ts';
 import { chooseVersionsToLock } from './choose-versions.ts';
@@ -108,14 +107,14 @@ async function checkBucket(
   const { backupStore, key, label: newest, report } = order;
   const versions = requireVersionedStore(backupStore);
   const labels = await listRetained(order, last, signal);
-  const repositories = new Set(labels.map(({ repository }) => repository).filter(isRepositoryName));
-  const listings: (readonly FileVersion[])[] = [];
-  for (const directory of [...labels.map(({ id }) => id), ...repositories]) {
+  const directories = [...labels.map(({ id }) => id), ...new Set(labels.flatMap(listRepositories))];
+  const list = async (directory: string): Promise<readonly [string, readonly FileVersion[]]> => {
     await report(`locking: listing ${directory}`);
-    listings.push(await versions.list(directory, signal));
-  }
-  const found = listings.flat();
-  const original = openStoreAtVersions(versions, chooseVersionsToLock(found, last.files, undefined));
+    return [directory, await versions.list(directory, signal)];
+  };
+  const listings = new Map(await mapConcurrently(directories, parallelRequests, list));
+  const found = directories.flatMap((directory) => listings.get(directory) ?? []);
+  const original = openStoreAtVersions(versions, chooseVersionsToLock(found, last.files, []));
   const retained: RetainedBackup[] = [];
   for (const label of labels) {
     await report(`locking: checking ${label.id}`);
@@ -124,7 +123,8 @@ async function checkBucket(
     retained.push({ label, needs: last.needs.get(label.id) ?? (await readNeeds().catch(() => undefined)) });
   }
   signal.throwIfAborted();
-  return checkRetainedBackups(retained, { found, known: last.files, currentRepository: newest.repository });
+  const currentRepositories = listRepositories(newest);
+  return checkRetainedBackups(retained, { found, known: last.files, currentRepositories });
 }
 
 /** Includes the backups that the retention rules keep, although someone else has deleted them since the last list. */

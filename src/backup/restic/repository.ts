@@ -1,9 +1,11 @@
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { isDeepStrictEqual } from 'node:util';
+import { isRepositoryName } from '../backup-index.ts';
 import type { BackupStore, Chunks } from '../backup-store.ts';
 import type { BackupKey } from '../encryption.ts';
 import type { ResticLaunchOptions } from './launch-restic.ts';
+import { BlobStore } from './read/blob-store.ts';
+import { readSnapshot, type SnapshotFile } from './read/read-snapshot.ts';
 import { RepositoryFiles } from './repository-files.ts';
 import { MissingFileError, RestSession, type RepositoryAccess } from './rest-session.ts';
 import { ResticError, runRestic, type ResticCommand } from './run-restic.ts';
@@ -39,24 +41,23 @@ interface Started {
 
 /** The documented password of backups without an encryption key, because restic requires one. */
 const keylessPassword = 'muster';
-const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;
-const maxReads = 3;
 
-/** Whether this is a valid repository name. A backup's damaged summary file may contain an invalid one. */
-export function isRepositoryName(name: string | undefined): name is string {
-  return namePattern.test(name ?? '');
-}
+/** How many repositories are checked, pruned or listed at once. */
+export const repositoriesAtOnce = 3;
 
 /** A restic repository in a directory of the destination. Each file in it is a snapshot, tagged with the ID of its backup. */
 export class Repository {
   readonly files: RepositoryFiles;
   readonly #place: RepositoryLocation;
+  readonly #password: string;
+  #blobs: BlobStore | undefined;
 
   constructor(place: RepositoryLocation, name: string) {
-    if (!namePattern.test(name)) throw new Error(`${JSON.stringify(name)} is not the name of a repository`);
+    if (!isRepositoryName(name)) throw new Error(`${JSON.stringify(name)} is not the name of a repository`);
     this.files = new RepositoryFiles(place.backupStore, name);
     this.#place = place;
+    this.#password = place.key?.identity ?? keylessPassword;
   }
 
   async create(work: ResticOperationOptions): Promise<void> {
@@ -86,24 +87,10 @@ export class Repository {
     return this.#start('append', args, work, { mounter });
   }
 
-  /** Takes no lock, so that read-only access is enough. If a prune moves the data meanwhile, it reads again. */
-  async *read(snapshot: string, file: string, work: ResticOperationOptions): Chunks {
-    let yieldedBytes = 0;
-    for (let reads = 1; ; reads += 1) {
-      const index = await this.files.list('index', work.signal);
-      let readBytes = 0;
-      try {
-        for await (const chunk of this.#start('read', ['dump', '--', snapshot, `/${file}`], work).output) {
-          readBytes += chunk.length;
-          if (readBytes > yieldedBytes) yield chunk.subarray(chunk.length - (readBytes - yieldedBytes));
-          yieldedBytes = Math.max(yieldedBytes, readBytes);
-        }
-        return;
-      } catch (error) {
-        if (reads === maxReads || !isDamage(error)) throw error;
-        if (isDeepStrictEqual(index, await this.files.list('index', work.signal))) throw error;
-      }
-    }
+  /** Reads without restic, whose `dump` is too slow for a restore: see ADR 286. */
+  async *read(wanted: SnapshotFile, signal: AbortSignal): AsyncGenerator<Buffer> {
+    this.#blobs ??= await BlobStore.open(this.files, this.#password, signal);
+    yield* readSnapshot(this.#blobs, wanted, signal);
   }
 
   /**
@@ -154,10 +141,11 @@ export class Repository {
       await this.#run('prune', ['forget', '--quiet', '--', ...ids.slice(start, start + forgetAtOnce)], work);
   }
 
-  async prune(work: ResticOperationOptions): Promise<void> {
+  /** `atOnce` is the number of prunes that share the destination's free space. */
+  async prune(work: ResticOperationOptions, atOnce = 1): Promise<void> {
     // Repacking writes before it frees, so it must fit in the free space. Wholly unused packs are removed anyway.
     const freeBytes = (await this.#place.backupStore.measureFreeBytes?.()) ?? Infinity;
-    const limit = freeBytes === Infinity ? [] : [`--max-repack-size=${Math.floor(freeBytes / 2)}`];
+    const limit = freeBytes === Infinity ? [] : [`--max-repack-size=${Math.floor(freeBytes / 2 / atOnce)}`];
     await this.#run('prune', ['prune', '--quiet', ...limit], work);
   }
 
@@ -171,16 +159,15 @@ export class Repository {
     { signal, onProgress = () => undefined }: ResticOperationOptions,
     source: Pick<ResticCommand, 'input' | 'mounter'> = {},
   ): Started {
-    const { key, workDirectory } = this.#place;
+    const { workDirectory } = this.#place;
     const session = new RestSession(this.files, access, onProgress);
     const args = access === 'read' ? ['--no-lock', ...words] : words;
-    const password = key?.identity ?? keylessPassword;
     // Reads bypass restic's cache, which would hide damage at the destination.
     const cache = access === 'read' ? undefined : workDirectory;
     return {
       session,
       output: runRestic(
-        { files: this.files, session, args, password, workDirectory: cache, ...source },
+        { files: this.files, session, args, password: this.#password, workDirectory: cache, ...source },
         signal,
       ),
     };

@@ -1,3 +1,5 @@
+import type { Extent } from './read-extents.ts';
+
 /** Maps each entry type to its typeflag character in a tar header. */
 export const entryTypes = {
   file: '0',
@@ -26,6 +28,8 @@ export interface Entry {
   readonly records: ReadonlyMap<string, string>;
   /** The file's size, including the holes of a sparse file. */
   readonly sizeBytes: number;
+  /** Where the stored bytes belong. Only an entry that was read from an archive has them. */
+  readonly extents?: readonly Extent[];
   /** The extents, in order, with zeros between them. Readable until the next entry is requested. */
   readonly content: AsyncIterable<ContentChunk> | Iterable<ContentChunk>;
 }

@@ -38,7 +38,8 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
       throw new Error(`${printableEntryName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);
     // The content iterator has no `return` method, so a caller's `break` leaves it open for the loop below to drain.
-    yield { ...said, sizeBytes, content: { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) } };
+    const content = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) };
+    yield { ...said, sizeBytes, extents, content };
     while ((await pieces.next()).done !== true);
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
   }

@@ -61,8 +61,11 @@ export async function followRestore(
   const items = new Map(backup.index.items.map((item) => [item.uid, item]));
   const printed = new Set<string>();
   const sent = new Set<string>();
+  const progress = stack.use(openQuietProgress());
   const print = (line: string): void => {
-    if (!printed.has(line)) console.error(line);
+    if (printed.has(line)) return;
+    progress[Symbol.dispose]();
+    console.error(line);
     printed.add(line);
   };
   const send = (uid = '', name = ''): void => {
@@ -83,6 +86,7 @@ export async function followRestore(
     }
     if (isRestoreFinished(seen)) return seen;
     const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
+    if (seen.status?.reading !== undefined) progress.show(message);
     if (spec.of && /^(?:overwriting|stopping|undoing|unpacking)/.test(message)) print(message);
     send(seen.status?.upload?.uid, seen.status?.upload?.image);
     return undefined;

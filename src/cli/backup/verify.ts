@@ -1,10 +1,11 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { nameSubject, type StoredFile } from '../../backup/backup-index.ts';
+import { listRepositories, nameSubject, type StoredFile } from '../../backup/backup-index.ts';
 import { openBackup, type BackupChoice } from '../../backup/open-backup.ts';
-import type { Repository } from '../../backup/restic/repository.ts';
+import { repositoriesAtOnce, type Repository } from '../../backup/restic/repository.ts';
 import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { runInLanes } from '../../base/run-in-lanes.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
 
 /** Verifies that a backup is unchanged since the cluster checked it. Continues after a damaged file. */
@@ -23,14 +24,21 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
   const failures: string[] = [];
   using line = openQuietProgress();
   line.show('reading the repository');
-  const damage =
-    label.repository &&
-    (await findDamage(directory.openRepository(label.repository), files, (count) =>
-      line.show(`reading the repository: ${count} files`),
-    ));
+  let readFiles = 0;
+  const damages = new Map<string, string>();
+  await runInLanes(listRepositories(label), { width: repositoriesAtOnce }, async (name) => {
+    const own = files.filter(({ restic }) => restic?.repository === name);
+    const found = await findDamage(directory.openRepository(name), own, () =>
+      line.show(`reading the repository: ${(readFiles += 1)} files`),
+    );
+    if (found !== undefined) damages.set(name, found);
+  });
+  const [damage] = damages.values();
   // restic's check reads each byte once. Files are read one by one only after damage, to name the affected ones.
-  for (const [at, file] of label.repository !== undefined && damage === undefined ? [] : files.entries()) {
-    line.show(`${Math.floor((100 * at) / files.length)} %, ${file.what}`);
+  const intact = listRepositories(label).filter((name) => !damages.has(name));
+  const doubtful = files.filter(({ restic }) => !intact.includes(restic?.repository ?? ''));
+  for (const [at, file] of doubtful.entries()) {
+    line.show(`${Math.floor((100 * at) / doubtful.length)} %, ${file.what}`);
     await withIdleTimeout(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
     );
@@ -52,15 +60,14 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
 function findDamage(
   repository: Repository,
   files: readonly StoredFile[],
-  show: (count: number) => void,
+  show: () => void,
 ): Promise<string | undefined> {
-  let count = 0;
   return withIdleTimeout(
     systemClock,
     async (moved, signal) => {
       const onProgress = (): void => {
         moved();
-        show((count += 1));
+        show();
       };
       const snapshots = files.flatMap(({ restic }) => restic?.snapshot ?? []);
       const lost = await repository

@@ -13,6 +13,7 @@ import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';
 import { packStore } from './backup-route.ts';
+import { createEndpointFinder } from './find-endpoint.ts';
 import { readNamespaces } from './read-namespaces.ts';
 import { readDataDirFreeBytes } from './read-data-dir-free-bytes.ts';
 
@@ -30,11 +31,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   const { context, endpoint, membership, store, events, member } = deps;
   const { config, clock, random, version } = context;
   const { clusterId, name: memberName } = config;
-  const { connectInside: _inside, ...remote } = endpoint;
-  const findEndpoint = (name: string): ApiEndpoint | undefined => {
-    const peer = membership.peers.findByName(name);
-    return name === memberName ? endpoint : peer && { ...remote, server: `https://${peer.address}` };
-  };
+  const findEndpoint = createEndpointFinder(endpoint, memberName, membership);
   const own = { store, clusterId, memberName, version, clock };
   using clusterApi = createClusterApi(endpoint);
   const serially = oneAtATime();

@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import type { StoredFile } from '../../backup/backup-index.ts';
 import type { Chunks } from '../../backup/backup-store.ts';
 import type { DiskWarning } from '../../backup/backup-writer.ts';
-import { addHeaderToChecksum } from '../../backup/pieces/reassemble-disk-from-pieces.ts';
+import { addHeaderToChecksum } from '../../backup/pieces-checksum.ts';
 import type { Repository } from '../../backup/restic/repository.ts';
 import {
   maxHeadBytes,

@@ -11,7 +11,7 @@ import type { DiskBackupStatusLine, DiskWarning } from '../../backup/backup-writ
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { openBackupDestination, type DestinationDeps } from '../../backup/open-backup-destination.ts';
 import { findRestic } from '../../backup/restic/launch-restic.ts';
-import { Repository } from '../../backup/restic/repository.ts';
+import { Repository, type RepositoryLocation } from '../../backup/restic/repository.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -44,7 +44,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
     plural: snapshots.plural,
     name: 'backup',
     verbs: ['update'],
-    async handle({ object, user, response, signal }) {
+    async handle({ object, query, user, response, signal }) {
       if (!user.groups.includes(controllersGroup))
         throw apiError('Forbidden', 'snapshots/backup is for members only');
       const { host } = requireStarted(deps);
@@ -57,7 +57,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
         host.places.restic,
         deadline.signal,
       );
-      const { label, repository } = await raceWithAbort(reaching, deadline.signal).catch((error: unknown) => {
+      const { label, place } = await raceWithAbort(reaching, deadline.signal).catch((error: unknown) => {
         logger.info(
           { reason: describeError(error) },
           "the schedule's member relays this member's disks to the backup",
@@ -74,6 +74,8 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
         send({ sizeBytes, totalBytes });
       };
       try {
+        // A member of an earlier release names none.
+        const repository = new Repository(place, query.get('repository') ?? label.repository ?? '');
         const order = { label, repository, warn: (warning: DiskWarning) => send({ warning }) };
         send({
           saved: await backUpLocalSnapshot({ clock, clusterApi, host }, snapshot, order, {
@@ -95,7 +97,7 @@ async function reachBackup(
   name: string,
   workDirectory: string,
   signal: AbortSignal,
-): Promise<{ readonly label: BackupHeader; readonly repository: Repository }> {
+): Promise<{ readonly label: BackupHeader; readonly place: RepositoryLocation }> {
   await findRestic();
   const schedule = await deps.clusterApi.get(backupSchedules, { name }, signal);
   const id = schedule?.status?.running?.id;
@@ -106,5 +108,5 @@ async function reachBackup(
   if (label?.repository === undefined)
     throw new Error(`${schedule.spec.to} does not have the backup ${id} on this member`);
   await directory.probe(signal);
-  return { label, repository: new Repository(place, label.repository) };
+  return { label, place };
 }

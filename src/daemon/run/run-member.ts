@@ -95,7 +95,7 @@ export async function startMember(given: MemberContext): Promise<RunningMember> 
   const endpoint = describeEndpoint(identity.controller);
   const agentApi = createClusterApi(agentEndpoint);
   const clusterApi = createClusterApi(endpoint);
-  const apiServer = await serveApi({ context, consensus, record, clusterApi, hostAgent }, starting);
+  const apiServer = await serveApi({ context, consensus, record, endpoint, clusterApi, hostAgent }, starting);
   served.apiServer = apiServer;
   // Close these clients before the API server, which waits for all client connections to end.
   starting.defer(() => clusterApi.close());

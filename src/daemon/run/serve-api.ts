@@ -21,12 +21,15 @@ import { createRaftNodesRoute } from '../../membership/validity/raft-nodes-route
 import { createMembershipRoutes } from '../../membership/validity/membership-route.ts';
 import { createTrustRoute } from '../../membership/trust/trust-route.ts';
 import { createPlanner } from '../../plan/create-planner.ts';
+import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { formatCluster } from '../../subresources/metrics/format-cluster.ts';
 import { formatPools } from '../../subresources/metrics/format-pools.ts';
 import { formatReplicators } from '../../subresources/metrics/format-replicators.ts';
 import { formatUsage } from '../../subresources/metrics/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
+import { createEndpointFinder } from '../backup/find-endpoint.ts';
+import { createRestoreSubresources } from '../backup/receive-own-disk.ts';
 import { createOwnDiskSender } from '../backup/send-own-disk.ts';
 import { createWebhookRoute } from '../git/webhook-route.ts';
 import { buildAuditLogOptions } from './audit-options.ts';
@@ -38,7 +41,8 @@ export interface ServeApiDeps {
   readonly context: MemberContext;
   readonly consensus: Consensus;
   readonly record: StoredRotation;
-  /** Authenticates as a controller. */
+  /** Both authenticate as a controller. */
+  readonly endpoint: ApiEndpoint;
   readonly clusterApi: ClusterApi;
   readonly hostAgent: Pick<
     HostAgentPart,
@@ -48,7 +52,7 @@ export interface ServeApiDeps {
 
 /** Serves the API on this member's port, including the routes that members and joining hosts use with each other. */
 export async function serveApi(
-  { context, consensus, record, clusterApi, hostAgent }: ServeApiDeps,
+  { context, consensus, record, endpoint, clusterApi, hostAgent }: ServeApiDeps,
   starting: AsyncDisposableStack,
 ): Promise<ApiServer> {
   const { config, identity, version, featureLevels, clock } = context;
@@ -77,12 +81,14 @@ export async function serveApi(
   const checkRelease = createReleaseCheck(store, { version, featureLevels });
   const links = createClusterLinkCache(store);
   const linkProxy = starting.use(createLinkProxy(links, clock));
-  const diskSender = createOwnDiskSender({
+  const backups = {
     ...hostAgent.serving,
     resolvePath: hostAgent.resolvePath,
     clusterApi,
+    findEndpoint: createEndpointFinder(endpoint, memberName, membership),
     logger: context.logger.child({ part: 'backups' }),
-  });
+  };
+  const ofBackups = [createOwnDiskSender(backups), ...createRestoreSubresources(backups)];
   const apiServer = createApiServer({
     store,
     clock,
@@ -98,7 +104,7 @@ export async function serveApi(
       installation: findReleaseRoot(import.meta.url),
     },
     webDirectory: findReleasePaths().web,
-    subresources: [...hostAgent.subresources, linkProxy, diskSender],
+    subresources: [...hostAgent.subresources, linkProxy, ...ofBackups],
     planner: createPlanner(context.logger.child({ part: 'plan' })),
     readUsage: hostAgent.usage.read,
     readSamples: hostAgent.usage.readSamples,

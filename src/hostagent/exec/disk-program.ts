@@ -9,6 +9,9 @@ export const diskProgram = path.join(findReleaseRoot(import.meta.url), 'build', 
 /** See `native/muster-pieces/main.c`. */
 export const piecesProgram = path.join(path.dirname(diskProgram), 'muster-pieces');
 
+/** See `native/muster-blocks/muster-blocks.c`. */
+export const blocksProgram = path.join(path.dirname(diskProgram), 'muster-blocks');
+
 /** Returns a command that runs `words` as root of a user namespace with this ID map. */
 export function inUserNamespace({ base, count }: IdMap, words: readonly string[]): Command {
   return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };

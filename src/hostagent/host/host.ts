@@ -38,6 +38,7 @@ import { createCephfsDriver } from '../storage/ceph/fs/cephfs-driver.ts';
 import { createDirDriver } from '../storage/dir/dir-driver.ts';
 import { createLvmDriver } from '../storage/lvm/lvm-driver.ts';
 import { createNfsDriver } from '../storage/nfs/nfs-driver.ts';
+import { OfferedDisks } from '../storage/offered-disks.ts';
 import { createPoolFiles } from '../storage/pool-files.ts';
 import { withHungDiskGuard } from '../storage/guard-driver.ts';
 import type { StorageDrivers } from '../storage/locate-pool.ts';
@@ -99,6 +100,7 @@ export interface Host {
   readonly packages?: PackageAndPowerControl;
   readonly guard: LeaseWatchdog;
   readonly imageStore: ImageStore;
+  readonly offeredDisks: OfferedDisks;
   /** Compresses images. Absent where instances are simulated. */
   readonly compress?: Compress;
   /** Looks up images in OCI registries. Absent where instances are simulated. */
@@ -162,6 +164,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     places,
     paths: createHostPathSymlinkGuard(commands, places.grants),
     imageStore,
+    offeredDisks: new OfferedDisks(),
     cgroupVersion: lxcHost.cgroups.memory,
     encryption: createHostEncryption(commands, dataDir, places.ceph),
     readSettings: (signal) =>

@@ -74,6 +74,7 @@ export function createLoops(
     ids: host.ids,
     records: poolRecords,
     store: host.imageStore,
+    offered: host.offeredDisks,
     jobs,
     onEnd: (volume) => {
       enqueueInstance(instanceQueue, ownerOfVolume(volume));

@@ -11,6 +11,7 @@ import { createAgentDirectories } from '../shared/host-agent-paths.ts';
 import { createSimVirtualAddress } from '../virtual-address/sim-virtual-address.ts';
 import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';
+import { OfferedDisks } from '../storage/offered-disks.ts';
 import { BgpSpeaker } from '../bgp/bgp-speaker.ts';
 
 /** Creates a host with simulated instances, networks and disks, so that scale tests can run many on one real host. */
@@ -27,6 +28,7 @@ export async function createSimHost(
     commands,
     places,
     imageStore,
+    offeredDisks: new OfferedDisks(),
     virtualAddress: createSimVirtualAddress(),
     bgp: new BgpSpeaker(commands, clock, places),
     zones: new ZoneServer(commands, clock, places.zones),

@@ -52,7 +52,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ExternalO
   readonly store: Pick<ImageStore, 'find'>;
   readonly disks: Pick<
     InstanceDisks,
-    'changeSnapshot' | 'find' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
+    'changeSnapshot' | 'find' | 'findOffered' | 'giveUp' | 'hasSnapshot' | 'isAtWork' | 'isBusy'
   >;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
@@ -191,7 +191,9 @@ async function findImage(
   const { spec } = snapshot;
   if (spec.image === undefined) return undefined;
   const digest = images.get(keyInNamespaceOf(snapshot, spec.image))?.status?.digest;
-  const found = digest === undefined ? undefined : await store.find(digest);
+  const found =
+    deps.disks.findOffered(snapshot.metadata.uid) ??
+    (digest === undefined ? undefined : await store.find(digest));
   if (found === undefined) return 'missing';
   const isTrusted = deps.allowsPrivileged(snapshot.metadata.namespace ?? 'default');
   const keepsHostname = snapshot.metadata.annotations?.[restoredFromAnnotation] !== undefined;

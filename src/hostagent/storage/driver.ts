@@ -1,5 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
+import type { KnownRange } from '../../api/storage/known-range.ts';
+import type { Extent } from '../../base/tar/read-extents.ts';
 import type { ReportProgress } from '../shared/jobs.ts';
 import type {
   CrossClusterSnapshotSource,
@@ -248,6 +250,24 @@ export interface VolumeImage {
   readonly isTrusted?: boolean;
   /** The limit of the archive's unpacked size. */
   readonly maxBytes?: number;
+  /** Replaces the file, and `path` then only names it in messages. It is a bare tarball. */
+  readonly stream?: ArchiveStream;
+  /** The directory of a volume whose disk probably has most of the stream's data. */
+  readonly similarVolume?: string;
+}
+
+/** An uncompressed tarball that is read from a backup while it is unpacked. */
+export interface ArchiveStream {
+  /** Can be called again. Throws after the last byte if the checksum does not match. */
+  readonly open: (signal: AbortSignal, known?: KnownRange) => AsyncIterable<Buffer>;
+  /** Present if it has the disk of a VM or block volume. */
+  readonly disk?: DiskInArchive | undefined;
+}
+
+export interface DiskInArchive extends Required<DiskSpace> {
+  /** Where the data of the extents begins in the tarball. */
+  readonly startBytes: number;
+  readonly extents: readonly Extent[];
 }
 
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';

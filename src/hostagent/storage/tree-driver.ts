@@ -280,7 +280,8 @@ async function createSnapshot(
       );
       await setTreeOwner(files, own, draft, signal);
     } else {
-      await populateVolumeTree(deps, pool, { from: step.from, draft, own, entries }, report, signal);
+      const from = { ...step.from, image: { ...step.from.image, similarVolume: volume } };
+      await populateVolumeTree(deps, pool, { from, draft, own, entries }, report, signal);
       await setTreeOwner(files, own, draft, signal);
     }
     await files.run('mv', ['-T', '--', draft, join(volumesOf(pool), name)], signal);

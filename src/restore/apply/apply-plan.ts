@@ -15,6 +15,7 @@ import type { RestoreSource } from '../sources/source.ts';
 import { createDisk } from './create-disks.ts';
 import { evictTrashForSpace } from './evict-trash-for-space.ts';
 import { finishPlan } from './finish-plan.ts';
+import { forEachDisk } from './for-each-disk.ts';
 import {
   dryRunRollbackSnapshot,
   nameRollbackSnapshot,
@@ -56,11 +57,17 @@ export async function applyPlan(job: RestoreJob, source: RestoreSource, plan: Re
     await job.report(`restoring image ${object.metadata.name}`);
     await supplyImage(job, object, (image) => source.fill(image, item));
   }
-  for (const [done, planned] of disks.filter(({ existing }) => existing === undefined).entries()) {
-    await job.report(`restoring ${describeSnapshotSource(buildTargetReference(planned.object))}`, {
-      progress: `${done}/${disks.length}`,
+  let done = 0;
+  // A member looks for the disk of an instance only once it has the instance's volumes.
+  for (const ofKind of [plan.volumes, plan.instances]) {
+    const fresh = ofKind.filter(({ existing }) => existing === undefined);
+    await forEachDisk(job, source, fresh, async (planned) => {
+      await job.report(`restoring ${describeSnapshotSource(buildTargetReference(planned.object))}`, {
+        progress: `${done}/${disks.length}`,
+      });
+      await createDisk(job, source, planned);
+      done += 1;
     });
-    await createDisk(job, source, planned);
   }
   await overwriteDisks(job, source, plan);
   const swaps = await prepareSwaps(job, plan);

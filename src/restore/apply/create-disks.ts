@@ -1,8 +1,8 @@
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
-import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, snapshots, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { emptyDiskSource } from '../../api/instance/adoption.ts';
 import { buildTargetReference } from '../../api/operation.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
@@ -20,7 +20,8 @@ import {
 import { createWithRestoreMarker, patch, update, type RestoreJob } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
 import type { RestoreSource } from '../sources/source.ts';
-import { deliverDisk, trackProgress } from './deliver-disk.ts';
+import { deliverDisk, trackProgress, type Delivery } from './deliver-disk.ts';
+import { fillObject } from './fill-object.ts';
 import { releaseImage, stageDisk } from './stage-disk.ts';
 
 /** How long to wait for the snapshots of a just-deleted object with the same name to be removed. */
@@ -40,13 +41,12 @@ export async function createDisk(
     await createWithRestoreMarker(job, storageVolumes, object);
     return;
   }
-  const stage = async (on: string | undefined): Promise<Image> => {
-    const image = await stageDisk(job, item, on, (empty) => source.fill(empty, item));
-    await job.report(`unpacking ${describeSnapshotSource(buildTargetReference(object))}`);
-    return image;
-  };
-  if (!isInstance(object))
-    return createFromImages(job, source, planned, { image: await stage(member), snapshots: [] });
+  if (!isInstance(object)) {
+    const create = ({ name }: { readonly name: string }) =>
+      createFromImage(job, planned, name) as Promise<StorageVolume>; // it is created from `object`
+    await fillObject(job, source, { resource: storageVolumes, item, member, create });
+    return;
+  }
   // Create the instance with `status.recovery`, as if it had lost its disk, so that its member fetches the disk from the
   // backup. The instance then still refers to its original Image, and the temporary Image of the disk can be deleted.
   const instance = await createUnplacedInstance(job, object);
@@ -54,7 +54,15 @@ export async function createDisk(
   await placeRestoredInstance(job, planned, instance, {
     recovery: { backup: job.restore.spec.backup, digest: item.digest ?? unknownDigest },
   });
-  const image = await deliverDisk(job.own, instance, stage, trackProgress());
+  const delivery: Delivery = {
+    stream: async (placed, wait) => (await source.stream?.(placed, item.uid, wait)) === true,
+    async stage(on) {
+      const staged = await stageDisk(job, item, on, (empty) => source.fill(empty, item));
+      await job.report(`unpacking ${describeSnapshotSource(buildTargetReference(object))}`);
+      return staged;
+    },
+  };
+  const image = await deliverDisk(job.own, instance, delivery, trackProgress());
   if (image !== undefined) await releaseImage(job, image);
 }
 

@@ -54,15 +54,24 @@ export function trackProgress(
   };
 }
 
-/** Waits until the member has the disk. If the member reports that it needs the content, `stage` sends the content to it. */
+export interface Delivery {
+  /** Has the member read the content by itself. Returns false if it has to be staged instead. */
+  readonly stream: (
+    placed: InstanceOrVolume,
+    wait: (signal: AbortSignal) => Promise<unknown>,
+  ) => Promise<boolean>;
+  readonly stage: (member: string) => Promise<Image>;
+}
+
+/** Waits until the member has the disk, and sends the content if the member needs it. Returns the Image that it was staged in. */
 export async function deliverDisk(
   own: Client,
   subject: InstanceOrVolume,
-  stage: (member: string) => Promise<Image>,
+  { stream, stage }: Delivery,
   track: DiskProgressCallback,
 ): Promise<Image | undefined> {
-  const follow = (isStaged: boolean): Promise<InstanceOrVolume> =>
-    waitUntil(own, findResource(subject), subject, async ({ status }) => {
+  const follow = (isStaged: boolean, signal = own.signal): Promise<InstanceOrVolume> =>
+    waitUntil({ ...own, signal }, findResource(subject), subject, async ({ status }) => {
       // An instance that its member still knows is `Prepared` even if its disk could not be created, so `Ready` has the cause.
       const isPreparing = findCondition(status, 'Prepared')?.status === 'False';
       const { reason = '', message = '' } = findCondition(status, isPreparing ? 'Prepared' : 'Ready') ?? {};
@@ -76,8 +85,10 @@ export async function deliverDisk(
       });
       return false;
     });
-  const { status } = await follow(false);
+  const placed = await follow(false);
+  const { status } = placed;
   if (status?.recovery === undefined) return undefined;
+  if (await stream(placed, (signal) => follow(true, signal))) return undefined;
   const image = await stage(status.member ?? '');
   const digest = image.status?.digest;
   // The digest of a disk in pieces is known only now.

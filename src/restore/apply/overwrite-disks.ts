@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { temporaryLabel } from '../../api/capture/build-capture.ts';
 import { randomBytes } from 'node:crypto';
@@ -6,9 +7,8 @@ import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
 import { lastAppliedAnnotation } from '../../api/declared/declaring-managers.ts';
-import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { images, instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
+import { instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { buildOperation, buildTargetReference, type OperationRequest } from '../../api/operation.ts';
@@ -38,27 +38,30 @@ import {
 } from '../restore-job.ts';
 import type { RestoreSource } from '../sources/source.ts';
 import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
-import { releaseImage, stageDisk } from './stage-disk.ts';
+import { fillObject } from './fill-object.ts';
+import { forEachDisk } from './for-each-disk.ts';
 
 /** An annotation on the Snapshot of an overwritten instance, with the instance's former spec as JSON. */
 const formerSpecAnnotation = 'muster.dev/former-spec';
 
 type Entry = BackupRestoreStatusRestored;
 
-/** Stages all content first, so that the instances stop only once the backup is known to be readable. */
+/** Fetches all disks first, so that the instances stop only once their new disks are whole. */
 export async function overwriteDisks(
   job: RestoreJob,
   source: RestoreSource,
   plan: RestorePlan,
 ): Promise<void> {
   const disks = [...plan.volumes, ...plan.instances];
-  const staged: { readonly subject: InstanceOrVolume; readonly image: Image }[] = [];
-  for (const { existing, item, member } of disks)
-    if (existing && item)
-      staged.push({
-        subject: existing,
-        image: await stageDisk(job, item, member, (image) => source.fill(image, item)),
-      });
+  const contents = new Map<PlannedDisk, Snapshot>();
+  const overwritten = disks.filter(({ existing, item }) => existing && item);
+  await forEachDisk(job, source, overwritten, async (disk) => {
+    contents.set(disk, await fetchIntoSnapshot(job, source, disk));
+  });
+  const staged = overwritten.flatMap((disk) => {
+    const snapshot = contents.get(disk);
+    return disk.existing && snapshot ? { subject: disk.existing, snapshot } : [];
+  });
   if (staged.length === 0) return;
   const entries = disks.map((disk): Entry => {
     const of = buildTargetReference(disk.object);
@@ -76,18 +79,30 @@ export async function overwriteDisks(
     stopped.push(await keepStopped(job, instance));
   for (const { subject } of staged)
     await takeRollbackSnapshot(job, subject, `backup ${job.restore.spec.backup}`);
-  for (const { subject, image } of staged) {
-    const of = buildTargetReference(subject);
-    await job.report(`overwriting ${describeSnapshotSource(of)}`);
-    const { name, expiresAt } = { ...image.metadata, ...image.spec };
-    const annotations = { [restoredFromAnnotation]: of.name };
-    const spec = { of, image: name, expiresAt };
-    const snapshot = await takeSnapshot(job, nameSnapshotOf(of, name), annotations, spec, image);
+  for (const { subject, snapshot } of staged) {
+    await job.report(`overwriting ${describeSnapshotSource(buildTargetReference(subject))}`);
     await requireUnchanged(job, plan, stopped);
     await restoreSnapshot(job, job.user, subject, snapshot.metadata.name);
     await remove(job.own, snapshots, snapshot);
-    await releaseImage(job, image);
   }
+}
+
+/** Puts the backup's disk beside the one that it will replace, as a temporary Snapshot. */
+function fetchIntoSnapshot(
+  job: RestoreJob,
+  source: RestoreSource,
+  { object, item, member }: PlannedDisk,
+): Promise<Snapshot> {
+  assert(item !== undefined, 'only a disk with content is fetched');
+  const of = buildTargetReference(object);
+  const annotations = { [restoredFromAnnotation]: of.name };
+  return fillObject(job, source, {
+    resource: snapshots,
+    item,
+    member,
+    create: ({ name, expiresAt }) =>
+      createSnapshot(job, nameSnapshotOf(of, name), annotations, { of, image: name, expiresAt }),
+  });
 }
 
 /** Takes the Snapshot from which `revertDisk` undoes the restore. Nothing may be running with the disk. */
@@ -196,23 +211,26 @@ export async function revertDisk(job: RestoreJob, { kind, name, former }: Entry)
     });
 }
 
+function createSnapshot(
+  job: RestoreJob,
+  name: string,
+  annotations: Record<string, string>,
+  spec: Snapshot['spec'],
+): Promise<Snapshot> {
+  const { apiVersion, kind } = snapshots;
+  // A snapshot from an Image only delivers a disk.
+  const marks = spec.image !== undefined && { labels: { [temporaryLabel]: 'true' } };
+  const metadata = { name, namespace: job.user.namespace, annotations, ...marks };
+  return createWithRestoreMarker(job, snapshots, { apiVersion, kind, metadata, spec });
+}
+
 export async function takeSnapshot(
   job: RestoreJob,
   name: string,
   annotations: Record<string, string>,
   spec: Snapshot['spec'],
-  image?: Image,
 ): Promise<Snapshot> {
-  const { apiVersion, kind } = snapshots;
-  // A snapshot from an Image only delivers a disk.
-  const marks = image && { labels: { [temporaryLabel]: 'true' } };
-  const metadata = { name, namespace: job.user.namespace, annotations, ...marks };
-  const snapshot = await createWithRestoreMarker(job, snapshots, { apiVersion, kind, metadata, spec });
-  return waitUntil(job.own, snapshots, snapshot, async (seen) => {
-    // Fail if the snapshot's Image is gone, because the snapshot would wait for hours while the instance stays stopped.
-    if (image !== undefined && !isReady(seen)) await waitFor(job.own, images, image, () => true);
-    return isReady(seen);
-  });
+  return waitUntil(job.own, snapshots, await createSnapshot(job, name, annotations, spec), isReady);
 }
 
 export async function restoreSnapshot(

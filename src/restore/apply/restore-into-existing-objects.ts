@@ -12,34 +12,44 @@ import { systemNamespace } from '../../api/names.ts';
 import type { ObjectName } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { listAll, read, waitFor } from '../client.ts';
+import { listAll, read, waitFor, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { isOnlineOrEvacuated, planBackupOfferToMember, selectRefillScope } from '../plan/plan-refill.ts';
 import type { InstanceOrVolume } from '../plan/restore-plan.ts';
 import { createWithRestoreMarker, patch, patchIfUnchanged, type RestoreJob } from '../restore-job.ts';
 import { unknownDigest } from '../sources/read-contents.ts';
+import type { StreamDisk } from '../sources/source.ts';
 import {
   awaitUpload,
   deliverDisk,
   NoUploadError,
+  noUploadMessage,
   placementTimeoutMs,
   trackProgress,
   uploadFailed,
+  type Delivery,
   type DiskProgressCallback,
 } from './deliver-disk.ts';
+import { disksPerMember } from './for-each-disk.ts';
 import { requireUsableDisks } from './require-usable-disks.ts';
 
 /** The number of images that a member imports at once for one namespace: a third upload would wait, and be dropped. */
-const atOnce = 2;
+const uploadsAtOnce = 2;
 /** Messages are truncated so that a status with 1,000 failed items stays well below the size limit of an object. */
 const maxMessageLength = 400;
 
-/** Restores `spec.items`, resuming from `status.items`. An item that fails does not stop the others. */
-export async function restoreIntoExistingObjects(job: RestoreJob): Promise<string> {
+/**
+ * Restores `spec.items`, resuming from `status.items`. An item that fails does not stop the others.
+ * The client uploads what `stream` cannot deliver.
+ */
+export async function restoreIntoExistingObjects(job: RestoreJob, stream?: StreamDisk): Promise<string> {
   const { items = [] } = job.restore.spec;
+  const atOnce = stream ? disksPerMember * (await listAll(job.own, members)).length : uploadsAtOnce;
+  const uploads = new FairQueue({ workers: uploadsAtOnce });
   const entries = [...(job.restore.status?.items ?? [])];
   const serially = oneAtATime();
   const save = async (index: number, entry: Entry): Promise<void> => {
@@ -72,8 +82,25 @@ export async function restoreIntoExistingObjects(job: RestoreJob): Promise<strin
     const subject = await begin({ ...job, own }, item, first, finish).catch(fail);
     if (subject === undefined) continue;
     const track = trackProgress(first, (entry) => save(index, entry));
-    const work: Promise<void> = refill({ ...job, own }, index, subject, track)
-      .then(() => finish(entries[index]?.image === undefined ? 'Unchanged' : 'Restored'), fail)
+    // An interrupted attempt may have finished its stream.
+    const sent = { isStreamed: stream !== undefined && first?.state === 'Unpacking' };
+    const delivery: Delivery = {
+      async stream(placed, wait) {
+        if (stream === undefined || first?.image !== undefined) return false;
+        sent.isStreamed = await stream(placed, item.uid, wait);
+        return sent.isStreamed;
+      },
+      async stage(member) {
+        using _ = await uploads.take('', own.signal);
+        if (client.isGone) throw new NoUploadError(noUploadMessage);
+        return await receiveUpload({ ...job, own }, index, member, track);
+      },
+    };
+    const work: Promise<void> = refill(own, subject, delivery, track)
+      .then(
+        () => finish(sent.isStreamed || entries[index]?.image !== undefined ? 'Restored' : 'Unchanged'),
+        fail,
+      )
       .then(() => removeUpload(job, index))
       .catch(() => undefined)
       .finally(() => active.delete(work));
@@ -145,14 +172,12 @@ function isImage(object: Image | InstanceOrVolume): object is Image {
 }
 
 async function refill(
-  job: RestoreJob,
-  index: number,
+  own: Client,
   subject: Image | InstanceOrVolume,
+  delivery: Delivery,
   track: DiskProgressCallback,
 ): Promise<unknown> {
-  const { own } = job;
-  const stage = (member: string): Promise<Image> => receiveUpload(job, index, member, track);
-  if (!isImage(subject)) return deliverDisk(own, subject, stage, track);
+  if (!isImage(subject)) return deliverDisk(own, subject, delivery, track);
   // Members store content by its digest, so the image finds its content once the temporary Image has it.
   let isStaged = false;
   return waitFor(own, images, subject, async ({ status }) => {
@@ -164,7 +189,7 @@ async function refill(
     const member = status?.wantedMembers?.find((name) => isOnlineOrEvacuated(all, name));
     if (member !== undefined && !isStaged) {
       isStaged = true;
-      await stage(member);
+      await delivery.stage(member);
       // Clearing the entries makes members that failed to fetch the image retry at once.
       await patch(own, images, subject, { status: { members: null } });
     }

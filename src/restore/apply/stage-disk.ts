@@ -17,6 +17,13 @@ import { createWithRestoreMarker, patch, remove, type RestoreJob } from '../rest
 /** Sends the content of an Image that is awaiting its upload, or has a client send it. */
 export type UploadImageContent = (image: Image) => Promise<void>;
 
+export function describeStagedImage(job: RestoreJob): Readonly<Record<'expiresAt' | 'name', string>> {
+  return {
+    name: `${job.created === undefined ? 'restore' : 'import'}-${randomBytes(4).toString('hex')}`,
+    expiresAt: formatTimestamp(nowUpperBound(job.own.clock ?? systemClock) + temporaryObjectTtlMs),
+  };
+}
+
 /** Stores a disk as a temporary Image, whose member verifies the digest, the quota and its free space. */
 export function stageDisk(
   job: RestoreJob,
@@ -24,11 +31,10 @@ export function stageDisk(
   /** The member that receives the content. It may be omitted only if the digest is given, and the cluster then chooses one. */
   member: string | undefined,
   fill: UploadImageContent,
+  { name, expiresAt } = describeStagedImage(job),
 ): Promise<Image> {
   const { apiVersion, kind } = images;
-  const name = `${job.created === undefined ? 'restore' : 'import'}-${randomBytes(4).toString('hex')}`;
   const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
-  const expiresAt = formatTimestamp(nowUpperBound(job.own.clock ?? systemClock) + temporaryObjectTtlMs);
   const spec = { source: { file: name, member }, digest, type, expiresAt };
   return supplyImage(job, { apiVersion, kind, metadata, spec }, fill);
 }

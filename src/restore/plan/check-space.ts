@@ -29,7 +29,7 @@ const sizeOf = ({ item }: Pick<PlannedDisk, 'item'>): number => item?.sizeBytes 
  */
 export function checkSpace(
   facts: Pick<RestorePlanFacts, 'members' | 'pools'>,
-  plan: Pick<RestorePlan, 'images' | 'instances' | 'volumes'>,
+  plan: Pick<RestorePlan, 'images' | 'instances' | 'volumes'> & { readonly isStreamed?: boolean },
   stagingBytes: ReadonlyMap<string, number>,
   trash: { readonly items: readonly TrashItem[]; readonly quotas: readonly StorageQuota[] } = {
     items: [],
@@ -76,8 +76,9 @@ export function checkSpace(
     demand(`in pool ${pool}`, sum(own.map(sizeOf)), new Map([['', totalBytes]]), undefined);
   }
   for (const [member, there] of Map.groupBy(disks, (disk) => disk.member)) {
-    // New disks are staged one at a time, but disks that overwrite existing ones are all staged at once.
-    const stagedBytes = Math.max(...there.map(sizeOf), sum(there.filter(isOverwritten).map(sizeOf)));
+    if (plan.isStreamed === true && plan.images.length === 0) break;
+    // Disks are staged one at a time.
+    const stagedBytes = plan.isStreamed === true ? 0 : Math.max(...there.map(sizeOf));
     const neededBytes = stagedBytes + sum(plan.images.map(sizeOf)) + keptFreeBytes;
     demand('for staging in the data directory', neededBytes, stagingBytes, member);
   }

@@ -47,7 +47,7 @@ describe('backup: a restic repository', function () {
 
   it('is read by a user other than root', async () => {
     mock.method(process as { getuid: () => number }, 'getuid', () => 1_000);
-    assert.deepEqual(await buffer(open().read(snapshot, 'disk', work)), content);
+    assert.deepEqual(await buffer(open().read({ snapshot, file: 'disk' }, work.signal)), content);
   });
 
   it('gets no snapshot of an input that fails, and keeps no lock', async () => {
@@ -133,7 +133,11 @@ describe('backup: a restic repository', function () {
           .then(() => open().prune(work)));
       return store.open(dir, file, signal, range);
     };
-    assert.ok((await buffer(open({ open: read }).read(second.snapshot, 'disk', work))).equals(kept));
+    assert.ok(
+      (
+        await buffer(open({ open: read }).read({ snapshot: second.snapshot, file: 'disk' }, work.signal))
+      ).equals(kept),
+    );
     await assert.rejects(open().requireSnapshots([first.snapshot], work), /is missing/);
   });
 });

@@ -40,6 +40,6 @@ describe('backups to a destination that stalls', function () {
     await repository.create(work);
     const item = { file: 'disk', backup: 'first', host: 'nightly' };
     const { snapshot } = await repository.save(item, Readable.from([content]), work);
-    assert.deepEqual(await buffer(repository.read(snapshot, 'disk', work)), content);
+    assert.deepEqual(await buffer(repository.read({ snapshot, file: 'disk' }, work.signal)), content);
   });
 });

@@ -15,9 +15,8 @@ import type { OwnVersionList } from '../../../src/backup/lock/version-list.ts';
 import { openBackupAtDestination } from '../../../src/backup/open-backup-destination.ts';
 import { runBackup } from '../../../src/backup/run-backup.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
-import { systemClock } from '../../../src/base/clock.ts';
-import { answerWith } from '../controllers/answer-with.ts';
 import { createLockingBucket, deleteAllVersions } from '../servers/locking-bucket.ts';
+import { createFakeFleet } from '../workloads/fake-fleet.ts';
 
 const { signal } = new AbortController();
 const dayMs = 86_400_000;
@@ -29,6 +28,8 @@ export async function writeBackup(
   content: string,
   own: Partial<BackupHeader> = {},
   keep = 1,
+  /** Each gets a repository of its own. */
+  disks: readonly string[] = [],
 ) {
   const label: BackupHeader = {
     id: nameBackup('offsite', Date.now()),
@@ -41,16 +42,14 @@ export async function writeBackup(
     ...own,
   };
   const deps = {
-    clusterApi: answerWith([]),
-    clock: systemClock,
-    findEndpoint: () => undefined,
+    ...createFakeFleet(Object.fromEntries(disks.map((name) => [name, 'n1'])), () => content).deps,
     packStore: () => Promise.resolve(Readable.from([Buffer.from(content)])),
-    tryStore: report,
   };
   const run = {
     place: { backupStore, key: undefined },
     label,
     spec: { keep },
+    disksPerRepository: 1,
     report,
     warn: () => undefined,
   };
@@ -150,6 +149,23 @@ export function describeLocks(server: () => { readonly plain: string; readonly a
       retention: { keep: 2 },
     });
     assert(paths.includes(`${first.id}/backup.json`) && paths.includes(`${first.id}/store.tar`));
+  });
+
+  it('locks each repository of a backup, and does not take its prunes for tampering', async () => {
+    const { place, access, backupStore } = await open('spread');
+    const first = await writeBackup(backupStore, 'first', {}, 1, ['a', 'b']);
+    const { versionList: previous } = await lockBackup(backupStore, first);
+    const second = await writeBackup(backupStore, 'second', {}, 1, ['a', 'b']);
+    assert.equal((await lockBackup(backupStore, second, { previous })).warning, undefined);
+    await deleteAllVersions(place, access);
+    for (const [{ id, format }, content] of [
+      [first, 'first'],
+      [second, 'second'],
+    ] as const) {
+      const { directory, index } = await openBackupAtDestination({ backupStore, key: undefined }, id, signal);
+      const read = await Promise.all(index.items.map((item) => text(directory.read(item, signal))));
+      assert.deepEqual([format, read], [backupHeaderFormats.Spread, [content, content]]);
+    }
   });
 
   it('accepts locks that are longer than its period', async () => {

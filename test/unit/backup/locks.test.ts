@@ -18,7 +18,7 @@ describe('backup: the S3 object versions to lock', () => {
       sizeBytes: 1,
       writtenMs: 0,
     }));
-    return chooseVersionsToLock(found, [{ path, versionId: 'a', sizeBytes: 1, untilMs: 7 }], 'new.restic')
+    return chooseVersionsToLock(found, [{ path, versionId: 'a', sizeBytes: 1, untilMs: 7 }], ['new.restic'])
       .map(({ versionId, untilMs }) => `${versionId} ${untilMs}`)
       .join();
   }

@@ -34,7 +34,7 @@ describe('backup: the check of a retained, locked backup', () => {
         writtenMs: 0,
       })),
     );
-    const state = { found, known: paths.map((path) => lock(path)), currentRepository };
+    const state = { found, known: paths.map((path) => lock(path)), currentRepositories: [currentRepository] };
     const { backups, files, findings } = checkRetainedBackups([{ label, needs: [index, snapshot] }], state);
     assert(files.every(({ versionId }) => versionId === 'a'));
     return `${backups.length === 1 ? `${files.length} files` : 'lost'}${findings.length > 0 ? ', reported' : ''}`;

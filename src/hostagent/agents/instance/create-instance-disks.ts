@@ -7,6 +7,7 @@ import type { StandbyBases } from '../../standby/standby-bases.ts';
 import type { ListingFreshness, PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
 import type { IdRangeAllocator } from '../../storage/id-range-allocator.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
+import type { OfferedDisks } from '../../storage/offered-disks.ts';
 import { explainMissingPool, listVolumesWithData, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
 import { type SpaceNeed, findSpaceNeed } from '../../storage/shortage.ts';
@@ -32,6 +33,7 @@ export interface InstanceDisksDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
   readonly store: Pick<ImageStore, 'find'>;
+  readonly offered?: Pick<OfferedDisks, 'find'>;
   readonly jobs: Jobs;
   readonly bases?: StandbyBases;
   readonly ids?: Pick<IdRangeAllocator, 'hold' | 'release'> | undefined;
@@ -64,6 +66,7 @@ export function createInstanceDisks({
   drivers,
   records,
   store,
+  offered,
   jobs,
   bases,
   ids,
@@ -241,6 +244,7 @@ export function createInstanceDisks({
     },
     detach: (pool, name, signal) => apply(pool, { action: 'detachVolume', name }, signal),
     findImage: (digest) => store.find(digest),
+    findOffered: (uid) => offered?.find(uid),
 
     create(pool, volume, from, { disk, ...rest } = {}) {
       const shape = disk !== undefined && allowsRawDisks() ? { ...rest, disk } : rest;

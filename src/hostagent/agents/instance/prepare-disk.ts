@@ -324,7 +324,7 @@ async function findReplacement(
 ): Promise<BlockedResolution | FoundOrigin> {
   const { recovery, imageDigest } = stored.status ?? {};
   if (recovery === undefined) return describeMissing(deps, stored, pool);
-  const image = await deps.disks.findImage(recovery.digest);
+  const image = deps.disks.findOffered(stored.metadata.uid) ?? (await deps.disks.findImage(recovery.digest));
   if (image === undefined) return { kind: 'blocked', ...describeAwaitedBackup(recovery.backup) };
   const idCount = Number(image.properties[idCountProperty]);
   // The disk keeps its original image digest. With another one, `rebuildOnImageUpdate` would rebuild it.

@@ -55,6 +55,7 @@ export interface VolumeAgentDeps
     | 'detach'
     | 'find'
     | 'findImage'
+    | 'findOffered'
     | 'findReplacement'
     | 'gate'
     | 'giveUp'
@@ -267,21 +268,20 @@ function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: 
 /** Returns the volume's initial content: nothing, the files of an image or a backup, or a snapshot of another volume. */
 async function findOrigin(
   deps: VolumeAgentDeps,
-  { metadata: { namespace = 'default' }, spec, status }: StorageVolume,
+  { metadata, spec, status }: StorageVolume,
   signal: AbortSignal,
 ): Promise<DiskOrigin | ConditionText> {
+  const { namespace = 'default' } = metadata;
   if (status?.recovery !== undefined) {
     const { backup, digest } = status.recovery;
-    return (
-      (await findFiles(deps, namespace, digest)) ?? { status: 'False', ...describeAwaitedBackup(backup) }
-    );
+    return (await findFiles(deps, metadata, digest)) ?? { status: 'False', ...describeAwaitedBackup(backup) };
   }
   if (spec.from === undefined || startsWithEmptyDisk(spec)) return { kind: 'nothing' };
   const { kind, name } = spec.from;
   if (kind === 'Image') {
     const digest = deps.images.get(formatKey({ namespace, name }))?.status?.digest;
     const message = `image ${name} is not on this member yet`;
-    return (await findFiles(deps, namespace, digest)) ?? { status: 'False', reason: 'ImageNotHere', message };
+    return (await findFiles(deps, metadata, digest)) ?? { status: 'False', reason: 'ImageNotHere', message };
   }
   const found = await findSnapshotOrigin(
     deps,
@@ -296,10 +296,10 @@ async function findOrigin(
 
 async function findFiles(
   { allowsPrivileged, disks }: VolumeAgentDeps,
-  namespace: string,
+  { namespace = 'default', uid }: StorageVolume['metadata'],
   digest: string | undefined,
 ): Promise<DiskOrigin | undefined> {
-  const found = digest === undefined ? undefined : await disks.findImage(digest);
+  const found = disks.findOffered(uid) ?? (digest === undefined ? undefined : await disks.findImage(digest));
   return (
     found && {
       kind: 'image',

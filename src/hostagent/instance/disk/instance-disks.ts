@@ -13,6 +13,7 @@ import type {
   VolumeWriters,
 } from '../../storage/driver.ts';
 import type { DiskSpace } from '../../storage/file-system-size-for-disk-file.ts';
+import type { OfferedImage } from '../../storage/offered-disks.ts';
 import type { RemoteSource } from './remote-source.ts';
 import type { ReceiveVolumeRequest } from '../../storage/transfer/volume-transfer.ts';
 import type { InstanceStartLock } from '../start/instance-start-lock.ts';
@@ -29,6 +30,8 @@ export interface InstanceDisks {
   /** Detaches the disk until the next `find`. */
   detach(pool: string, volume: string, signal: AbortSignal): Promise<void>;
   findImage(digest: string): Promise<StoredImage | undefined>;
+  /** Returns the content that a restore is streaming to the object with this UID. */
+  findOffered(uid: string | undefined): OfferedImage | undefined;
   /** Creates the disk in a job, and returns the progress. */
   create(
     pool: string,

@@ -20,8 +20,8 @@ import {
   addWritePrivileges,
 } from './tree-rights.ts';
 import type { TreeDriver } from './trees.ts';
-import { unpackImage } from './unpack-image.ts';
 import { findUnpackLimitError, unpackWithinLimit } from './unpack-limit.ts';
+import { isWorthCaching, unpackImageOrStream } from './unpack-origin.ts';
 
 interface Filling {
   readonly from: VolumeOrigin;
@@ -70,7 +70,7 @@ async function fillFromImage(
 ): Promise<void> {
   const { image } = from;
   const allowance = privilegeLimitOf(own, own.base === 0 && image.isTrusted === true);
-  if (deps.trees.areCopiedAtOnce && image.isData !== true && image.isOfOneHost !== true) {
+  if (deps.trees.areCopiedAtOnce && isWorthCaching(image)) {
     const name = nameImage(from.digest);
     const kept = entries.includes(name)
       ? findEntry(pool, entries, name)
@@ -108,7 +108,8 @@ async function unpack(
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
-  await deps.trees.make(directory, signal, isForDisk || image.compression === 'disk');
+  const hasDisk = isForDisk || image.compression === 'disk' || image.stream?.disk !== undefined;
+  await deps.trees.make(directory, signal, hasDisk);
   const target = {
     directory,
     ids: fileAccessIdMapOf(ids, deps.idMap),
@@ -118,9 +119,10 @@ async function unpack(
   await unpackWithinLimit(
     image,
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
-    () => unpackImage(deps, image, target, report, signal),
+    () => unpackImageOrStream(deps, image, target, report, signal),
   );
-  const subvolumes = deps.trees.hasSubvolumes && !isForDisk ? await readImageSubvolumes(image) : undefined;
+  const subvolumes =
+    deps.trees.hasSubvolumes && !hasDisk ? await readImageSubvolumes(image, signal) : undefined;
   if (subvolumes !== undefined && subvolumes.length > 0) {
     const tree = { ...target, owner: target.storedAs };
     const needs = await scanCopyRequirements(deps.files, tree, signal);

@@ -84,18 +84,23 @@ export function encodeSubvolumes(list: Buffer): Buffer | undefined {
 }
 
 /** Reads the list from the first entry of a tarball that Muster has packed. Any other image has an empty one. */
-export async function readImageSubvolumes({ path, compression, isBare }: VolumeImage): Promise<Buffer> {
+export async function readImageSubvolumes(image: VolumeImage, signal: AbortSignal): Promise<Buffer> {
+  const { compression, isBare } = image;
   if (isBare !== true || (compression !== 'gzip' && compression !== 'none')) return Buffer.alloc(0);
+  await using archive = openArchive(image, signal);
+  const { records } = await readExtensions(createByteReader(archive), 2 * maxFlagBytes);
+  return Buffer.from(records.find(([key]) => key === subvolumesKey)?.[1] ?? '', 'base64');
+}
+
+async function* openArchive(
+  { compression, path, stream }: VolumeImage,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  if (stream !== undefined) {
+    yield* stream.open(signal);
+    return;
+  }
   const file = createReadStream(path);
   // An error of the file also reaches the reader.
-  const archive = compression === 'gzip' ? pipeline(file, createGunzip(), () => undefined) : file;
-  try {
-    const { records } = await readExtensions(
-      createByteReader(archive[Symbol.asyncIterator]()),
-      2 * maxFlagBytes,
-    );
-    return Buffer.from(records.find(([key]) => key === subvolumesKey)?.[1] ?? '', 'base64');
-  } finally {
-    archive.destroy();
-  }
+  yield* compression === 'gzip' ? pipeline(file, createGunzip(), () => undefined) : file;
 }

@@ -14,7 +14,7 @@ import type { ReportProgress } from '../../shared/jobs.ts';
 import { diskProgram, withIdmappedMount, inUserNamespace } from '../../exec/disk-program.ts';
 import type { ImageCompression, VolumeImage } from '../driver.ts';
 import type { PoolFiles } from '../pool-files.ts';
-import { asContainerRoot } from './as-container-root.ts';
+import { asContainerRoot, type OwnedTree } from './as-container-root.ts';
 import {
   extractArchive,
   findDataLossError,
@@ -109,25 +109,38 @@ export async function unpackImage(
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal, unpackTimeoutMs);
 }
 
+/** Empties the directory, and returns it with all allowed privileges. Throws the loss if another attempt cannot avoid it. */
+export async function prepareSecondAttempt(
+  { files }: UnpackTools,
+  { directory, ids, storedAs, allowance }: UnpackTarget,
+  loss: HostError,
+  signal: AbortSignal,
+): Promise<OwnedTree> {
+  const usual = { directory, owner: storedAs, ids, storedAs };
+  const tree = addAllPrivileges(usual, allowance);
+  if (tree === usual && !loss.message.includes('File name too long')) throw loss;
+  const removal = ['-mindepth', '1', '-maxdepth', '1', '-exec', diskProgram, 'remove', '{}', ';'];
+  await files.run('find', [directory, ...removal], signal, unpackTimeoutMs);
+  // An archive may have set the owner and mode of the directory itself.
+  await files.run(diskProgram, ['give', directory, `${storedAs}`], signal);
+  return tree;
+}
+
 /**
  * The slower fallback, for an archive with long paths, or with files that need more privileges than the
  * container's root has.
  */
 async function unpackAgain(
-  { clock, commands, files, sessions }: UnpackTools,
+  tools: UnpackTools,
   image: VolumeImage,
-  { directory: dir, ids, storedAs, allowance }: UnpackTarget,
+  target: UnpackTarget,
   loss: HostError,
   signal: AbortSignal,
 ): Promise<void> {
+  const { clock, commands, sessions } = tools;
+  const { directory: dir, ids } = target;
   const { compression, isBare = false, path } = image;
-  const usual = { directory: dir, owner: storedAs, ids, storedAs };
-  const tree = addAllPrivileges(usual, allowance);
-  if (tree === usual && !loss.message.includes('File name too long')) throw loss;
-  const removal = ['-mindepth', '1', '-maxdepth', '1', '-exec', diskProgram, 'remove', '{}', ';'];
-  await files.run('find', [dir, ...removal], signal, unpackTimeoutMs);
-  // An archive may have set the owner and mode of the directory itself.
-  await files.run(diskProgram, ['give', dir, `${storedAs}`], signal);
+  const tree = await prepareSecondAttempt(tools, target, loss, signal);
   const directory = isBare ? join(dir, 'rootfs') : dir;
   if (compression === 'squashfs') {
     const command = limitMemory(asContainerRoot(tree, unsquash(directory, leftOutOf(image))));
@@ -180,7 +193,7 @@ function leftOutOf({ isData, isOfOneHost, keepsHostname }: VolumeImage): readonl
   return isOfOneHost === true || keepsHostname === true ? [devices] : notOfSystems;
 }
 
-function exclusionsOf(image: VolumeImage): readonly string[] {
+export function exclusionsOf(image: VolumeImage): readonly string[] {
   const inside = image.isBare === true ? '' : 'rootfs/';
   const exclude = (start: string) => leftOutOf(image).map((path) => `--exclude=${start}${inside}${path}`);
   return ['--anchored', ...exclude(''), ...exclude('./')];

@@ -15,8 +15,8 @@ import {
 } from '../content/tree-owners.ts';
 import { exceedsDefaultPrivileges, type PrivilegeLimit } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
-import { unpackImage } from '../content/unpack-image.ts';
 import { findUnpackLimitError, unpackWithinLimit } from '../content/unpack-limit.ts';
+import { isWorthCaching, unpackImageOrStream } from '../content/unpack-origin.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
 import { roundRawBytes, findRawDevice } from '../raw/raw-device.ts';
 import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
@@ -173,18 +173,35 @@ async function unpack(
   if (space === undefined) return unpackFiles(turn, name, image, shape);
   if (image === undefined)
     return setVolumeOwner(turn, await createFileSystemWithRawDisk(turn, name, space), shape);
-  // The programs that read a tenant's image are confined to a file system, and never get a device.
+  const create = (needed: Required<DiskSpace>): Promise<Disk> => {
+    requireCounted(turn, needed.diskBytes, shape);
+    const spareBytes = Math.max(needed.spareBytes, space.spareBytes ?? 0);
+    return createFileSystemWithRawDisk(turn, name, { diskBytes: needed.diskBytes, spareBytes });
+  };
+  const streamed = image.stream?.disk;
+  const disk = await (streamed
+    ? create(streamed)
+    : unpackThroughScratch(turn, name, { image, shape }, create));
+  if (streamed) await unpackInto(turn, name, image, shape);
+  // Zeroing a thick volume takes long, so it is done in this job and not at the first start.
+  if (disk.raw !== undefined && !turn.fileSystems.areClonedAtOnce(turn.pool))
+    await growRawDisk(turn, disk.raw, space.diskBytes);
+  return setVolumeOwner(turn, disk, shape);
+}
+
+/** The programs that read a tenant's image are confined to a file system, and never get a device. */
+async function unpackThroughScratch(
+  turn: LockedVolumeContext,
+  name: string,
+  { image, shape }: { readonly image: VolumeImage; readonly shape: VolumeShape },
+  create: (needed: Required<DiskSpace>) => Promise<Disk>,
+): Promise<Disk> {
   const scratch = nameUnpackScratchDisk(turn.pool, volumeOrImageOfDisk(name));
   await removeDiskIfExists(turn, scratch);
   let disk: Disk;
   try {
     await unpackFiles(turn, scratch, image, shape);
-    const { diskBytes, spareBytes } = await measureDiskFile(turn, directoryOf(turn, scratch));
-    requireCounted(turn, diskBytes, shape);
-    disk = await createFileSystemWithRawDisk(turn, name, {
-      diskBytes,
-      spareBytes: Math.max(spareBytes, space.spareBytes ?? 0),
-    });
+    disk = await create(await measureDiskFile(turn, directoryOf(turn, scratch)));
     turn.report('copying the disk of its image');
     await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
   } catch (error) {
@@ -195,10 +212,19 @@ async function unpack(
     throw error;
   }
   await removeDiskIfExists(await listPoolDisks(turn), scratch);
-  // Zeroing a thick volume takes long, so it is done in this job and not at the first start.
-  if (disk.raw !== undefined && !turn.fileSystems.areClonedAtOnce(turn.pool))
-    await growRawDisk(turn, disk.raw, space.diskBytes);
-  return setVolumeOwner(turn, disk, shape);
+  return disk;
+}
+
+function unpackInto(
+  work: PoolCallContext,
+  name: string,
+  image: VolumeImage,
+  shape: VolumeShape,
+): Promise<void> {
+  const allowance = privilegeLimitOfVolume(shape, shape.isShared === true && image.isTrusted === true);
+  const ids = fileAccessIdMapOf(sharedVolumeIdMap, work.idMap);
+  const target = { directory: directoryOf(work, name), ids, storedAs: 0, allowance };
+  return unpackImageOrStream(work, image, target, work.report, work.signal);
 }
 
 async function unpackFiles(
@@ -207,15 +233,13 @@ async function unpackFiles(
   image: VolumeImage | undefined,
   shape: VolumeShape,
 ): Promise<Disk> {
-  const { files, idMap, signal, report } = work;
+  const { files, signal } = work;
   const disk = await createEmptyFileSystem(work, name, shape.sizeBytes);
   const directory = directoryOf(work, name);
   if (image === undefined) await files.run('mkdir', ['--mode=755', '--', `${directory}/rootfs`], signal);
   else {
-    const allowance = privilegeLimitOfVolume(shape, shape.isShared === true && image.isTrusted === true);
     const { capacity } = work.fileSystems;
-    const target = { directory, ids: fileAccessIdMapOf(sharedVolumeIdMap, idMap), storedAs: 0, allowance };
-    const fill = (): Promise<void> => unpackImage(work, image, target, report, signal);
+    const fill = (): Promise<void> => unpackInto(work, name, image, shape);
     // A file system of fixed size limits the unpacking without a quota.
     if (capacity.kind === 'sizes') await fill();
     else await unpackWithinLimit(image, (bytes) => capacity.limit(work.pool, disk, bytes, signal), fill);
@@ -236,12 +260,7 @@ async function findKept(
   const { fileSystems, pool } = turn;
   const { capacity } = fileSystems;
   const moreBytes = capacity.kind === 'sizes' ? capacity.choose(pool, sizeBytes) - capacity.choose(pool) : 0;
-  if (
-    !fileSystems.areClonedAtOnce(pool) ||
-    from.image.isData === true ||
-    from.image.isOfOneHost === true ||
-    (moreBytes < 0 && !isRaw)
-  )
+  if (!fileSystems.areClonedAtOnce(pool) || !isWorthCaching(from.image) || (moreBytes < 0 && !isRaw))
     return undefined;
   const name = nameImage(from.digest);
   const found = findDisk(turn, name);

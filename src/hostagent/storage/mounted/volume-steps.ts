@@ -18,6 +18,7 @@ import {
 import { fillDisk } from './fill-disk.ts';
 import { attach, listPossiblyMappedDisks, mountWithLocalIdMap, unmount, flush } from './mounts.ts';
 import {
+  directoryOf,
   findDisk,
   requireDisk,
   type PoolCallContext,
@@ -137,9 +138,10 @@ async function fillLike(
   turn: LockedVolumeContext,
   volume: string,
   name: string,
-  from: VolumeOrigin,
+  origin: Extract<VolumeOrigin, { kind: 'image' }>,
 ): Promise<void> {
   await attach(turn, volume);
+  const from = { ...origin, image: { ...origin.image, similarVolume: directoryOf(turn, volume) } };
   const shape = await measureVolumeShape(turn, requireDisk(turn, volume));
   await withTemporaryDisk(turn, name, (draft) => fillDisk(turn, draft, from, shape));
 }

@@ -20,6 +20,7 @@ import {
   type StorageStep,
   type VolumeOrigin,
   type VolumeImage,
+  type VolumeSpec,
   noWriters,
 } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
@@ -63,6 +64,7 @@ export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock
       if (step.action === 'deleteVolume') space.freeLater(pool, measureEntries(pool, step.name));
       if (step.action === 'createSnapshot')
         await (step.writers ?? noWriters).pause(() => createSnapshot(pool, step, signal), { isAtomic: true });
+      else if (step.action === 'createVolume') await createVolume(pool, step.volume, signal);
       else applyStep(pool, step, isShared);
     },
     async pack(pool, snapshot, _signal, packing = 'gzip') {
@@ -112,10 +114,6 @@ function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
     case 'deletePool':
       deletePool(pool);
       return;
-    case 'createVolume':
-      if (!has(pool, step.volume.name))
-        writeFiles(at(pool, step.volume.name), readOrigin(pool, step.volume.from));
-      return;
     case 'restoreSnapshot':
       writeFiles(at(pool, step.volume), readFiles(find(pool, nameSnapshot(step))));
       return;
@@ -144,6 +142,10 @@ function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
     case 'deleteSnapshot':
       remove(pool, [nameSnapshot(step)]);
   }
+}
+
+async function createVolume(pool: PoolRef, { name, from }: VolumeSpec, signal: AbortSignal): Promise<void> {
+  if (!has(pool, name)) writeFiles(at(pool, name), await readOther(pool, from, signal));
 }
 
 async function createSnapshot(
@@ -190,6 +192,8 @@ async function readOther(
   from: CrossClusterSnapshotSource | VolumeOrigin,
   signal: AbortSignal,
 ): Promise<SimFiles> {
+  if (from.kind === 'image' && from.image.stream !== undefined)
+    return unpackFiles(await buffer(from.image.stream.open(signal)));
   return from.kind === 'foreign' ? fetchFiles(from.source, undefined, signal) : readOrigin(pool, from);
 }
 

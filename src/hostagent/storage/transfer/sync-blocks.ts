@@ -1,13 +1,10 @@
 import { join } from 'node:path';
-import { findReleaseRoot } from '../../../base/release-root.ts';
+import { blocksProgram } from '../../exec/disk-program.ts';
 import { isHostError } from '../../exec/host-error.ts';
 import type { StreamedCommand } from '../../exec/stream-command.ts';
 import type { OwnedTree } from '../content/as-container-root.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { VolumeOffer } from './volume-transfer.ts';
-
-/** Muster's own helper: see `native/muster-blocks/muster-blocks.c`. */
-export const blocksProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
 
 /** Prints the line `disk BYTES` if the volume in the directory `$1` has a VM's disk file. */
 export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || stat --format='disk %s' -- "$1/rootfs/${machineDiskFile}"`;
