@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import type { KnownRange } from '../api/storage/known-range.ts';
@@ -14,7 +15,7 @@ const indexFile = 'index.json';
 export const storeArchiveName = 'store.tar';
 /** Matches every file that Muster writes into a backup's directory, except its summary (`backup.json`, the label). */
 const ownFile =
-  /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
+  /^(backup\.json\.part|probe(-[\da-f]+)?(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
 const formats: readonly unknown[] = Object.values(backupHeaderFormats);
 const maxLabelBytes = 64 * 1024;
 const maxIndexBytes = 256 * 1024 * 1024;
@@ -151,8 +152,10 @@ export class BackupDirectory {
 
   /** Throws if this host cannot write here. */
   async probe(signal: AbortSignal): Promise<void> {
-    await this.#backupStore.write(this.#id, 'probe', Readable.from([]), signal);
-    await this.#backupStore.remove(this.#id, 'probe', signal);
+    // Several members probe at once.
+    const file = `probe-${randomBytes(6).toString('hex')}`;
+    await this.#backupStore.write(this.#id, file, Readable.from([]), signal);
+    await this.#backupStore.remove(this.#id, file, signal);
   }
 
   /** Marks the backup as unfinished. Call it before `remove`, so that an interrupted removal does not look complete. */

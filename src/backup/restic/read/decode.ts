@@ -1,6 +1,6 @@
 // restic's encryption and compression, as its design document describes them. Muster only reads them: see ADR 286.
 // No MAC is checked, because all that is used has a SHA-256 that the backup's index implies.
-import { createDecipheriv, hash, subtle } from 'node:crypto';
+import { createDecipheriv, hash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { zstdDecompress, zstdDecompressSync } from 'node:zlib';
 import { isJsonObject, parseJson, valueAt } from '../../../base/json-object.ts';
@@ -50,7 +50,7 @@ export async function decodeKeyFile(file: Buffer, password: string): Promise<Buf
 
 /** Returns the JSON of a snapshot or index file, or undefined if it is damaged. Its name is its SHA-256. */
 export async function decodeFile(key: Buffer, name: string, file: Buffer): Promise<unknown> {
-  if (file.length <= overheadBytes || (await digestOf(file)) !== name) return undefined;
+  if (file.length <= overheadBytes || hash('sha256', file, 'hex') !== name) return undefined;
   const plain = decrypt(key, file);
   const text = await (plain[0] === compressedMark
     ? decompress(plain.subarray(1), { maxOutputLength: maxDecodedBytes }).catch(() => '')
@@ -71,20 +71,14 @@ export async function decodeBlob(
     const plain = decrypt(key, stored);
     const inflate = blob.sizeBytes < largeBytes ? zstdDecompressSync : decompress;
     const content = isCompressed ? await inflate(plain, options) : plain;
-    return (await isBlob(blob, content)) ? content : undefined;
+    return isBlob(blob, content) ? content : undefined;
   } catch {
     return undefined;
   }
 }
 
-export async function isBlob({ id, sizeBytes }: Blob, content: Buffer): Promise<boolean> {
-  return content.length === sizeBytes && (await digestOf(content)) === id;
-}
-
-async function digestOf(bytes: Buffer): Promise<string> {
-  if (bytes.length < largeBytes) return hash('sha256', bytes, 'hex');
-  const view = bytes as Buffer<ArrayBuffer>; // no shared memory is used
-  return Buffer.from(await subtle.digest('SHA-256', view)).toString('hex');
+export function isBlob({ id, sizeBytes }: Blob, content: Buffer): boolean {
+  return content.length === sizeBytes && hash('sha256', content, 'hex') === id;
 }
 
 function decrypt(key: Buffer, bytes: Buffer): Buffer {
