@@ -1,7 +1,5 @@
-import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { runInLanes } from '../../../base/run-in-lanes.ts';
-import { mebibyte } from '../../../base/sizes.ts';
 import type { ByteRange, Chunks } from '../../backup-store.ts';
 import { PackCache } from '../pack-cache.ts';
 import type { RepositoryFile, RepositoryFiles } from '../repository-files.ts';
@@ -14,6 +12,11 @@ interface LoadedIndex {
   readonly names: readonly string[];
   /** An unusable file. It matters only if a blob is missing. */
   readonly flaw: string | undefined;
+}
+
+/** Blobs as they are stored. Dispose it once `decode` has been called for the last time. */
+export interface FetchedBlobs extends Disposable {
+  decode(blob: StoredBlob): Promise<Buffer>;
 }
 
 interface PackPart extends ByteRange {
@@ -86,28 +89,25 @@ export class BlobStore {
     }
   }
 
-  /** Returns the content of each blob by its ID. Neighbors in a pack share a request. */
-  async readMany(blobs: readonly StoredBlob[], signal: AbortSignal): Promise<ReadonlyMap<string, Buffer>> {
-    const contents = new Map<string, Buffer>();
+  /** Neighbors in a pack share a request. */
+  async fetch(blobs: readonly StoredBlob[], signal: AbortSignal): Promise<FetchedBlobs> {
+    const stored = new Map<string, Buffer>();
+    const parts: Buffer[] = [];
     await runInLanes(joinNeighbors(blobs), { width: filesAtOnce }, async (part) => {
       const bytes = await readAll(await this.#files.open({ type: 'data', name: part.pack }, signal, part));
-      const decoding: Promise<unknown>[] = [];
-      let startedBytes = 0;
-      for (const blob of part.blobs) {
-        const stored = bytes?.subarray(blob.offset - part.start, blob.offset - part.start + blob.storedBytes);
-        if (stored === undefined) break;
-        const decoded = decodeBlob(this.#key, blob, stored, blob.isCompressed);
-        decoding.push(decoded.then((content) => content && contents.set(blob.id, content)));
-        startedBytes += blob.sizeBytes;
-        if (startedBytes < mebibyte) continue;
-        // Small blobs are decoded on this thread, which also serves the cluster.
-        startedBytes = 0;
-        await setImmediate();
-      }
-      await Promise.all(decoding);
+      if (bytes === undefined) return;
+      parts.push(bytes);
+      for (const { id, offset, storedBytes } of part.blobs)
+        stored.set(id, bytes.subarray(offset - part.start, offset - part.start + storedBytes));
     });
-    for (const { id } of blobs) if (!contents.has(id)) contents.set(id, await this.read(id, signal));
-    return contents;
+    return {
+      decode: async (blob) => {
+        const bytes = stored.get(blob.id);
+        const content = bytes && (await decodeBlob(this.#key, blob, bytes, blob.isCompressed));
+        return content ?? this.read(blob.id, signal);
+      },
+      [Symbol.dispose]: () => parts.forEach(free),
+    };
   }
 
   /** Returns whether the index differs from the one that was tried. */
@@ -120,6 +120,12 @@ export class BlobStore {
       await (this.#reloading ??= load().finally(() => (this.#reloading = undefined)));
     return this.#index !== tried;
   }
+}
+
+/** A buffer that has waited is in the old generation, and V8 would mark musterd's whole heap to get it back. */
+function free({ buffer, length }: Buffer): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length && length > Buffer.poolSize)
+    buffer.transfer(0);
 }
 
 function joinNeighbors(blobs: readonly StoredBlob[]): readonly PackPart[] {

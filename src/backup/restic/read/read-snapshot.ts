@@ -4,7 +4,7 @@ import { mebibyte } from '../../../base/sizes.ts';
 import { createByteReader, readSome, type ByteReader } from '../../../base/tar/byte-reader.ts';
 import { triggerGcForChunk } from '../../../base/trigger-gc-for-chunk.ts';
 import { isId, type StoredBlob } from './blob-index.ts';
-import type { BlobStore } from './blob-store.ts';
+import type { BlobStore, FetchedBlobs } from './blob-store.ts';
 import { isBlob } from './decode.ts';
 
 export interface SnapshotFile {
@@ -23,7 +23,9 @@ interface Wanted {
 // Reading ahead begins small, because some callers want only the first bytes.
 const firstBatchBytes = 128 * 1024;
 const maxBatchBytes = 4 * mebibyte;
-const batchesAhead = 3;
+const maxFetchedBytes = 3 * maxBatchBytes;
+/** Content that waits longer survives the garbage collection of the young generation. */
+const maxWaitingBytes = 2 * mebibyte;
 
 /** Yields the content, blob by blob. The snapshot's ID vouches for every byte. */
 export async function* readSnapshot(
@@ -36,15 +38,50 @@ export async function* readSnapshot(
   const { tree } = asObject(await store.readJson({ type: 'snapshots', name: snapshot }, signal));
   const top = (await readTree(store, tree, signal)).find(({ name }) => name === file);
   if (top === undefined) throw new Error(`the snapshot ${snapshot} has no ${file}`);
-  const fetching: Promise<readonly Buffer[]>[] = [];
-  for await (const { batch, isFull } of batchBlobs(findKnown(listBlobs(store, top, signal), known, signal))) {
-    const fetched = fetchBatch(store, batch, signal);
-    // The failure is thrown in its turn, unless the caller stops before.
-    fetched.catch(() => undefined);
-    fetching.push(fetched);
-    if (!isFull || fetching.length > batchesAhead) yield* (await fetching.shift()) ?? [];
+  const batches = batchBlobs(findKnown(listBlobs(store, top, signal), known, signal));
+  const fetching = mapAhead(batches, maxFetchedBytes, async ({ batch }) => {
+    const lacking = batch.filter(({ content }) => content === undefined).map(({ blob }) => blob);
+    return { batch, fetched: await store.fetch(lacking, signal) };
+  });
+  for await (const content of mapAhead(listFetched(fetching), maxWaitingBytes, ({ decode }) => decode())) {
+    triggerGcForChunk(content);
+    yield content;
   }
-  for (const fetched of fetching) yield* await fetched;
+}
+
+/** Starts the work on later items while the caller uses earlier results. It gets as far ahead as it has come, up to a limit. */
+async function* mapAhead<T extends { readonly sizeBytes: number }, R>(
+  items: AsyncIterable<T>,
+  maxBytes: number,
+  work: (item: T) => Promise<R>,
+): AsyncGenerator<R> {
+  const started: { readonly result: Promise<R>; readonly sizeBytes: number }[] = [];
+  let aheadBytes = 0;
+  let doneBytes = 0;
+  for await (const item of items) {
+    const result = work(item);
+    // The failure is thrown in its turn, unless the caller stops before.
+    result.catch(() => undefined);
+    started.push({ result, sizeBytes: item.sizeBytes });
+    aheadBytes += item.sizeBytes;
+    while (started[0] !== undefined && aheadBytes - started[0].sizeBytes >= Math.min(doneBytes, maxBytes)) {
+      const [first] = started.splice(0, 1) as [(typeof started)[number]]; // checked above
+      aheadBytes -= first.sizeBytes;
+      doneBytes += first.sizeBytes;
+      yield await first.result;
+    }
+  }
+  for (const { result } of started) yield await result;
+}
+
+async function* listFetched(
+  batches: AsyncIterable<{ readonly batch: readonly Wanted[]; readonly fetched: FetchedBlobs }>,
+): AsyncGenerator<{ readonly sizeBytes: number; readonly decode: () => Promise<Buffer> }> {
+  for await (const { batch, fetched } of batches) {
+    using _ = fetched;
+    for (const { blob, content } of batch)
+      yield { sizeBytes: blob.sizeBytes, decode: async () => content ?? fetched.decode(blob) };
+  }
 }
 
 async function readTree(store: BlobStore, id: unknown, signal: AbortSignal): Promise<readonly JsonObject[]> {
@@ -109,12 +146,12 @@ async function readIfSame(
 ): Promise<Buffer | undefined> {
   for await (const _ of readSome(copy, skipBytes));
   const content = Buffer.concat(await Array.fromAsync(readSome(copy, blob.sizeBytes)));
-  return isBlob(blob, content) ? content : undefined;
+  return (await isBlob(blob, content)) ? content : undefined;
 }
 
 async function* batchBlobs(
   wanted: AsyncIterable<Wanted>,
-): AsyncGenerator<{ readonly batch: readonly Wanted[]; readonly isFull: boolean }> {
+): AsyncGenerator<{ readonly batch: readonly Wanted[]; readonly sizeBytes: number }> {
   const batch: Wanted[] = [];
   let sizeBytes = 0;
   let limitBytes = firstBatchBytes;
@@ -122,23 +159,9 @@ async function* batchBlobs(
     batch.push(one);
     sizeBytes += one.blob.sizeBytes;
     if (sizeBytes < limitBytes) continue;
-    yield { batch: batch.splice(0), isFull: limitBytes === maxBatchBytes };
+    yield { batch: batch.splice(0), sizeBytes };
     sizeBytes = 0;
     limitBytes = Math.min(2 * limitBytes, maxBatchBytes);
   }
-  yield { batch, isFull: false };
-}
-
-async function fetchBatch(
-  store: BlobStore,
-  batch: readonly Wanted[],
-  signal: AbortSignal,
-): Promise<readonly Buffer[]> {
-  const lacking = batch.filter(({ content }) => content === undefined).map(({ blob }) => blob);
-  const fetched = await store.readMany(lacking, signal);
-  return batch.map(({ blob, content = fetched.get(blob.id) }) => {
-    if (content === undefined) throw new Error(`the blob ${blob.id} was not read`);
-    triggerGcForChunk(content);
-    return content;
-  });
+  yield { batch, sizeBytes };
 }
