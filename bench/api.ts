@@ -1,5 +1,6 @@
 // `npm run bench:api`: the Kubernetes API of a cluster of three members, as clients see it, and beside kube-apiserver.
-// --peer-only prints the comparison, and writes no page. --sustained-only measures just a minute of creates.
+// --peer-only prints the comparison, and writes no page. --sustained-only measures just a minute of creates,
+// or prints a few seconds of them with --quick.
 // --policies-only prints what admission policies cost.
 import { setTimeout as delay } from 'node:timers/promises';
 import { stalledAfterMs } from '../src/api/report-condition.ts';
@@ -50,7 +51,8 @@ if (flags['policies-only']) {
   report(await measurePolicies(turns, report));
   process.exit();
 }
-if (!flags['peer-only'] && !flags.quick) await measureSustained(report);
+if (flags['sustained-only'] || (!flags['peer-only'] && !flags.quick))
+  await measureSustained(flags.quick, report);
 if (flags['sustained-only']) process.exit();
 const peer = await measurePeer(turns, report);
 if (flags['peer-only']) process.exit();

@@ -6,7 +6,8 @@ const benchNamespace = 'bench-api';
 /** What creates are measured with goes here, so that it can be taken away before the next measurement. */
 const passingNamespace = 'bench-api-passing';
 export const prefix = instancesOf(benchNamespace);
-const passing = [instancesOf(passingNamespace), `/api/v1/namespaces/${passingNamespace}/configmaps`] as const;
+export const createdPath = instancesOf(passingNamespace);
+const passing = [createdPath, `/api/v1/namespaces/${passingNamespace}/configmaps`] as const;
 const callsPerConnection = 64;
 
 export type InstanceCall =

@@ -1,73 +1,131 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { format, resolveConfig } from 'prettier';
 
-import { instances } from '../../src/api/generated/resources.ts';
-import { systemClock } from '../../src/base/clock.ts';
-import { createLogger } from '../../src/base/logger.ts';
-import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
-import { createInformer } from '../../src/runtime/create-informer.ts';
-import { startBenchCluster, type BenchCluster } from '../kit/bench-cluster.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import type { Instance } from '../../src/api/generated/instance.ts';
+import { startBenchCluster } from '../kit/bench-cluster.ts';
 import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import { runLoad } from '../kit/run-load.ts';
-import { createNamespaces, type InstanceTarget } from './instance-load.ts';
+import type { TlsTarget } from '../store/http2-session.ts';
+import { createNamespaces } from './instance-load.ts';
 import { fetchKubeApiserver, startKubeApiserver } from './kube-apiserver.ts';
 import { leaderTarget } from './measure-calls.ts';
+import { watchCreated } from './watch-created.ts';
 
-const shape = { clients: 64, durationMs: 60_000, warmUpMs: 0 };
+const clients = 64;
+const catchUpLimitMs = 3 * 60_000;
 const module = new URL('./instance-load.ts', import.meta.url);
+const pageFile = fileURLToPath(new URL('../../docs/benchmarks/api-sustained.md', import.meta.url));
 
-/** Creates Instances for a minute, and counts the time until the controllers have handled all of them. */
-export async function measureSustained(report: (line: string) => void): Promise<void> {
+/** Instances per second, counted from the start of the load until the last one has reached each stage. */
+interface Rates {
+  readonly accepted: number;
+  readonly reconciled: number;
+  readonly stalled?: number;
+}
+
+/** Creates Instances for a minute, and counts the time until the controllers have handled all of them. A quick run writes no page. */
+export async function measureSustained(isQuick: boolean, report: (line: string) => void): Promise<void> {
+  const durationMs = isQuick ? 8_000 : 60_000;
   await fetchKubeApiserver(report);
   await using cluster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
   await using peer = new AsyncDisposableStack();
   const kube = await startKubeApiserver(peer, cluster);
-  const theirs = await createForAMinute(kube.at);
+  await createNamespaces(kube.at);
+  await startStatusController(peer, kube.at);
+  const theirs = await measureCreates(kube.at, { durationMs, marksStalled: false });
   await peer.disposeAsync();
-  const ours = await createForAMinute(await leaderTarget(cluster));
-  const endMs = performance.now();
-  const count = await waitUntilReconciled(cluster);
-  const seconds = (shape.durationMs + performance.now() - endMs) / 1_000;
-  const rows = [
-    [`${kube.name}, accepted`, theirs],
-    ['Muster, accepted', ours],
-    ['Muster, accepted and reconciled', count / seconds],
-  ] as const;
-  const cells = rows.map(([what, rate]) => [what, formatFigure(rate), (rate / theirs).toFixed(2)]);
-  const page = `# The sustained rate of the API
-
-Written by \`npm run bench:api -- --sustained-only\`, on ${availableParallelism()} cores, with the systems and objects of [the burst](api.md#compared-with-kube-apiserver).
-64 clients create Instances for one minute. kube-apiserver runs no controllers. Each figure is one measurement.
-
-${formatMarkdownTable(['creates', 'per second', '÷ kube-apiserver'], cells)}
-
-The last row counts until the controllers had written a status for all ${formatFigure(count)} Instances, ${formatFigure(seconds)} s after the start.
-`;
-  await writeFile(new URL('../../docs/benchmarks/api-sustained.md', import.meta.url), page);
+  const at = await leaderTarget(cluster);
+  await createNamespaces(at);
+  const ours = await measureCreates(at, { durationMs, marksStalled: true });
+  const options = { ...(await resolveConfig(pageFile)), parser: 'markdown' };
+  const page = await format(describe(kube.name, durationMs, ours, theirs), options);
+  if (!isQuick) await writeFile(pageFile, page);
   report(page);
 }
 
-async function createForAMinute(at: InstanceTarget['at']): Promise<number> {
-  await createNamespaces(at);
-  const { failures, firstFailure, perSecond } = await runLoad(
-    module,
-    { at, call: 'create', run: 'minute' },
-    shape,
+function describe(peer: string, durationMs: number, ours: Rates, theirs: Rates): string {
+  const rows = [
+    ['accepted', ours.accepted, theirs.accepted, ''],
+    ['until each has a status', ours.reconciled, theirs.reconciled, 'at least 1.3'],
+    ['until Muster has also marked each `Stalled`', ours.stalled ?? NaN, theirs.reconciled, ''],
+  ] as const;
+  const table = formatMarkdownTable(
+    ['creates per second', 'Muster', 'peer', 'ratio', 'wanted'],
+    rows.map(([what, our, their, wanted]) => [
+      what,
+      ...[our, their].map(formatFigure),
+      (our / their).toFixed(2),
+      wanted,
+    ]),
   );
-  if (failures > 0) throw new Error(`a create failed: ${firstFailure}`);
-  return perSecond;
+  return `# The sustained rate of the API
+
+Written by \`npm run bench:api -- --sustained-only\`, on ${availableParallelism()} cores, with the systems and objects of [the burst](api.md#compared-with-kube-apiserver).
+${clients} clients create Instances for ${durationMs / 1_000} s, and one more watches them. Each figure is one measurement.
+The peer is ${peer}, with a minimal controller: a Node process that watches the Instances, and writes one status with one condition for each, 64 at a time.
+
+${table}
+
+The last two rows count from the start of the load until the watch has shown the last Instance in that state.
+The Instances name a missing image, so Muster writes a second status with \`Stalled\`, [after the first ones](../adr/0256-let-a-burst-of-writes-go-before-its-reconciles.md) and at least 10 s later. The peer's controller has no such step.
+`;
 }
 
-/** Returns the number of Instances. */
-async function waitUntilReconciled(cluster: BenchCluster): Promise<number> {
+async function startStatusController(stack: AsyncDisposableStack, at: TlsTarget): Promise<void> {
+  const child = fork(fileURLToPath(new URL('./status-controller.ts', import.meta.url)));
+  const exited = once(child, 'exit');
+  stack.defer(async () => {
+    child.kill('SIGKILL');
+    await exited;
+  });
+  child.send(at);
+  await once(child, 'message', { signal: AbortSignal.timeout(30_000) });
+}
+
+async function measureCreates(
+  at: TlsTarget,
+  { durationMs, marksStalled }: { readonly durationMs: number; readonly marksStalled: boolean },
+): Promise<Rates> {
   using stack = new DisposableStack();
-  const clusterApi = stack.use(createClusterApi(cluster.endpoint(cluster.lab.member(1))));
-  const logger = createLogger({ level: 'silent', name: 'bench' });
-  const informer = createInformer(instances, { clusterApi, clock: systemClock, random: Math.random, logger });
-  informer.start(stack.adopt(new AbortController(), (one) => one.abort()).signal);
-  for (const signal = AbortSignal.timeout(15 * 60_000); ; await delay(500, 'retry', { signal })) {
-    const all = informer.list();
-    if (all.length > 0 && all.every(({ status }) => status?.conditions !== undefined)) return all.length;
+  const { signal } = stack.adopt(new AbortController(), (one) => one.abort());
+  const seen = { created: createStage(), reconciled: createStage(), stalled: createStage() };
+  const note = ({ metadata: { name }, status }: Instance): void => {
+    seen.created.add(name);
+    if (findCondition(status, 'Ready') !== undefined) seen.reconciled.add(name);
+    if (findCondition(status, 'Stalled') !== undefined) seen.stalled.add(name);
+  };
+
+  async function measure(): Promise<Rates> {
+    const shape = { clients, durationMs, warmUpMs: 0 };
+    const load = await runLoad(module, { at, call: 'create', run: 'minute' }, shape);
+    if (load.failures > 0) throw new Error(`a create failed: ${load.firstFailure}`);
+    // The load does not count the last call of each client, so the watch may show more.
+    const count = Math.round((load.perSecond * durationMs) / 1_000);
+    const endMs = performance.now() + catchUpLimitMs;
+    const rateOf = async ({ times }: ReturnType<typeof createStage>): Promise<number> => {
+      while (times.size < Math.max(count, seen.created.times.size)) {
+        if (performance.now() > endMs) throw new Error(`only ${times.size} of ${count} were reconciled`);
+        await delay(250, undefined, { signal });
+      }
+      const [startMs = NaN] = seen.created.times.values();
+      return (times.size * 1_000) / (([...times.values()].at(-1) ?? NaN) - startMs);
+    };
+    const rates = { accepted: load.perSecond, reconciled: await rateOf(seen.reconciled) };
+    return marksStalled ? { ...rates, stalled: await rateOf(seen.stalled) } : rates;
   }
+
+  const failure = watchCreated(at, note, signal).then(() => Promise.reject(new Error('the watch ended')));
+  return await Promise.race([measure(), failure]);
+}
+
+/** Records when each Instance was first seen in a stage. */
+function createStage() {
+  const times = new Map<string, number>();
+  return { times, add: (name: string) => times.set(name, times.get(name) ?? performance.now()) };
 }
