@@ -78,7 +78,7 @@ ${figures.policies}
 
 ![Calls per second and latency by number of clients](${name}.svg)
 
-An update is a GET and a PUT. Creating an Instance also makes the controllers write a status and an Event; creating a ConfigMap causes no further writes.
+An update is a GET and a PUT. Creating an Instance also makes the controllers write a status; creating a ConfigMap causes no further writes.
 A single client waits for each commit to reach the disks of two members. Concurrent writes share a commit.
 
 ${callTable(calls)}
@@ -159,7 +159,7 @@ function describePeer({ peer, rows }: PeerFigures): string {
   );
   return `The peer is one ${peer} with three members, on the same hosts and disk, with the same certificates, client and objects.
 It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers. Muster's write a status
-for a changed Instance, and for each new one also an Event after 2 s and the \`Stalled\` condition after 10 s. No controller of either system watches ConfigMaps.
+for a changed Instance, and for each new one also the \`Stalled\` condition after 10 s. No controller of either system watches ConfigMaps.
 The systems take turns of 3 s; each figure is the median of five, with the range. **A turn is a burst, and Muster's controllers [wait for its end](../adr/0256-let-a-burst-of-writes-go-before-its-reconciles.md).**
 The rates therefore show how fast writes are accepted, not [how fast they are reconciled](api-sustained.md). CPU is per call, for all processes of a system, and includes the work that follows the turn.
 

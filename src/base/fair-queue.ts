@@ -25,6 +25,8 @@ interface Line {
   /** Work that resumes after a wait goes first, because it may be keeping an instance stopped. */
   readonly resumed: Set<Start>;
   readonly fresh: Set<Start>;
+  /** Starts only when the namespace has no other work waiting. */
+  readonly background: Set<Start>;
 }
 
 /** Whether the namespace may start more work, given the work that is running. */
@@ -61,6 +63,11 @@ export class FairQueue {
     return this.#join(namespace, 'fresh', (release) => start(this.#hold(namespace, release)));
   }
 
+  /** Like `enqueue`, but all other work of the namespace goes first, even if it arrives later. */
+  enqueueBackground(namespace: string, start: (worker: Worker) => void): () => void {
+    return this.#join(namespace, 'background', (release) => start(this.#hold(namespace, release)));
+  }
+
   #hold(namespace: string, first: () => void): Worker {
     let release = first;
     return {
@@ -92,7 +99,11 @@ export class FairQueue {
   }
 
   #join(namespace: string, kind: keyof Line, start: Start): () => void {
-    const line = this.#lines.get(namespace) ?? { resumed: new Set(), fresh: new Set() };
+    const line = this.#lines.get(namespace) ?? {
+      resumed: new Set(),
+      fresh: new Set(),
+      background: new Set(),
+    };
     this.#lines.set(namespace, line);
     line[kind].add(start);
     this.#fill();
@@ -104,7 +115,7 @@ export class FairQueue {
   #fill(): void {
     for (let next = this.#findNext(); next !== undefined; next = this.#findNext()) {
       const [namespace, line] = next;
-      const starts = line.resumed.size > 0 ? line.resumed : line.fresh;
+      const starts = [line.resumed, line.fresh].find(({ size }) => size > 0) ?? line.background;
       const [start] = starts;
       if (start === undefined) return;
       starts.delete(start);
@@ -128,6 +139,6 @@ export class FairQueue {
   }
 }
 
-function isEmpty({ resumed, fresh }: Line): boolean {
-  return resumed.size + fresh.size === 0;
+function isEmpty({ resumed, fresh, background }: Line): boolean {
+  return resumed.size + fresh.size + background.size === 0;
 }

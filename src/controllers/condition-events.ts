@@ -20,6 +20,11 @@ export interface ConditionEvents<T extends Reconcilable> {
 
 // The delay before a warning. Problems that end sooner, as they do while a cluster starts, cause none.
 const warnAfterMs = 2_000;
+// The limit of Warnings about new objects, for one namespace and reason. More would repeat one mistake, and displace other Events.
+const burstWarnings = 25;
+const burstMs = 60_000;
+const burstNote =
+  ' (for up to a minute, further new objects in this namespace get no Event with this reason)';
 
 /**
  * Records a Normal Event at once, but a Warning only if its condition is unchanged after a delay. A change in between
@@ -29,8 +34,27 @@ export function createConditionEvents<T extends Reconcilable>(
   informer: Pick<Informer<T>, 'get'>,
   events: Pick<EventRecorder, 'record'>,
   clock: Clock,
+  { isWrittenInBulk = false } = {},
 ): ConditionEvents<T> {
   const held = new Map<string, () => void>();
+  const bursts = new Map<string, { count: number; readonly cancel: () => void }>();
+
+  /** Returns the number of this Warning in the current burst. */
+  function countInBurst({ metadata }: T, reason: string): number {
+    const id = `${metadata.namespace ?? ''} ${reason}`;
+    const burst = bursts.get(id) ?? { count: 0, cancel: clock.after(burstMs, () => bursts.delete(id)) };
+    bursts.set(id, burst);
+    burst.count += 1;
+    return burst.count;
+  }
+
+  function warn(stored: T, { reason, message }: Condition): void {
+    // A problem of an object that was reconciled before is always reported, because a Notifier may be waiting for it.
+    const isNew = stored.status?.conditions === undefined;
+    const count = isWrittenInBulk && isNew ? countInBurst(stored, reason) : 0;
+    if (count > burstWarnings) return;
+    events.record(stored, 'Warning', reason, count === burstWarnings ? message + burstNote : message);
+  }
 
   function hold(stored: T, { type, status, reason }: Condition): void {
     const key = keyOf(stored);
@@ -40,7 +64,7 @@ export function createConditionEvents<T extends Reconcilable>(
       const condition = findCondition(current?.status, type);
       if (current?.metadata.uid !== stored.metadata.uid) return;
       if (condition?.status !== status || condition.reason !== reason) return;
-      events.record(stored, 'Warning', condition.reason, condition.message);
+      warn(stored, condition);
     });
     held.set(`${key} ${type}`, cancel);
   }
@@ -59,6 +83,8 @@ export function createConditionEvents<T extends Reconcilable>(
     close() {
       for (const cancel of held.values()) cancel();
       held.clear();
+      for (const { cancel } of bursts.values()) cancel();
+      bursts.clear();
     },
   };
 }

@@ -41,7 +41,10 @@ export interface KindController<T extends Reconcilable, Deps> {
   readonly informer: Informer<T>;
   /** Additional keys to reconcile, besides those of changed objects. */
   readonly alsoOn?: readonly KeyStream[];
-  /** Defers the reconciles of a burst of writes until the client has finished. */
+  /**
+   * Defers the reconciles of a burst of writes until the client has finished, then runs more of them at once, and limits
+   * their Warning Events.
+   */
   readonly isWrittenInBulk?: boolean;
   /** Steps that manage finalizers. If they change anything, the reconcile ends after them. */
   readonly metadataSteps?: readonly Step<T, Deps>[];
@@ -71,30 +74,28 @@ export interface Controller {
 
 // Workers mostly wait for their writes, and concurrent writes share a commit.
 const workers = 8;
+const bulkWorkers = 64;
 const deadlineMs = 60_000;
 
 export function createController<T extends Reconcilable, Deps>(
   kind: KindController<T, Deps>,
   tools: ControllerTools,
 ): Controller {
-  const { resource, informer, alsoOn = [] } = kind;
+  const { resource, informer, alsoOn = [], isWrittenInBulk = false } = kind;
   const { clock, random, logger } = tools;
   const name = resource.plural;
-  const conditionEvents = createConditionEvents(informer, tools.events, clock);
+  const conditionEvents = createConditionEvents(informer, tools.events, clock, { isWrittenInBulk });
   const ownWrites = trackUncachedWrites();
   const queue = createWorkQueue({
     name,
-    workers,
+    workers: isWrittenInBulk ? bulkWorkers : workers,
     deadlineMs,
     clock,
     random,
     logger,
     handle: (key, signal) => reconcile(kind, { ...tools, conditionEvents, ownWrites }, key, signal),
   });
-  const keys = mergeKeys(
-    kind.isWrittenInBulk === true ? debouncedOwnKeys(informer, clock) : ownKeys(informer),
-    ...alsoOn,
-  );
+  const keys = mergeKeys(isWrittenInBulk ? debouncedOwnKeys(informer, clock) : ownKeys(informer), ...alsoOn);
   return createQueueController(name, queue, keys, () => conditionEvents.close());
 }
 
@@ -181,9 +182,11 @@ async function reconcileStatus<T extends Reconcilable, Deps>(
   if (written !== stored) ownWrites.note(keyOf(written), written);
   conditionEvents.report(stored, result.changed);
   if (result.error !== undefined) throw new Error(`reconciling ${resource.kind}`, { cause: result.error });
+  if (result.recheckMs !== undefined) return { recheckMs: result.recheckMs };
   const said = summary ?? result.unsettled;
-  const recheckMs = result.recheckMs ?? (said && recheckStalledMs(said, draft.status));
-  return recheckMs === undefined ? undefined : { recheckMs };
+  const recheckMs = said && recheckStalledMs(said, draft.status);
+  // The problem is reported already, so objects that have no status yet go before this one's `Stalled`.
+  return recheckMs === undefined ? undefined : { recheckMs, isBackground: true };
 }
 
 function findSummary<T extends Reconcilable, Deps>(

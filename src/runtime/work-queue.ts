@@ -36,6 +36,8 @@ export interface WorkQueueCounts {
 /** `recheckMs` requeues the key after about that time. */
 export interface WorkResult {
   readonly recheckMs?: number;
+  /** Lets the other waiting keys of the namespace go before the recheck, for up to a minute. */
+  readonly isBackground?: boolean;
 }
 
 export interface WorkQueueOptions extends FairLimits {
@@ -57,6 +59,8 @@ export interface WorkQueueOptions extends FairLimits {
 }
 
 const defaultBackoff: BackoffRange = { initialMs: 200, maxMs: 60_000 };
+// Without a limit, a namespace that always has keys waiting would never get its background rechecks.
+const backgroundLimitMs = 60_000;
 
 export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
   return new KeyQueue(options);
@@ -74,6 +78,8 @@ class KeyQueue implements WorkQueue {
   readonly #running = new Set<string>();
   /** Keys that were added while running. They go back to `#waiting` when their handler returns. */
   readonly #again = new Set<string>();
+  /** Keys whose background recheck waits for a worker, each with the function that withdraws it. */
+  readonly #background = new Map<string, () => void>();
   readonly #timers = new Map<string, Timer>();
   readonly #failures = new Map<string, number>();
   readonly #totals = { handled: 0, failed: 0, conflicts: 0 };
@@ -87,7 +93,7 @@ class KeyQueue implements WorkQueue {
 
   get counts(): WorkQueueCounts {
     return {
-      waiting: this.#waiting.size + this.#again.size,
+      waiting: this.#waiting.size + this.#again.size + this.#background.size,
       delayed: this.#timers.size,
       running: this.#running.size,
       ...this.#totals,
@@ -98,12 +104,17 @@ class KeyQueue implements WorkQueue {
     if (this.#signal?.aborted === true) return;
     if (this.#running.has(key)) this.#again.add(key);
     else if (!this.#waiting.has(key)) {
+      this.#withdraw(key);
       this.#waiting.add(key);
       if (this.#signal !== undefined) this.#enqueue(key, this.#signal);
     }
   }
 
   addAfter(key: string, ms: number): void {
+    this.#schedule(key, ms, () => this.add(key));
+  }
+
+  #schedule(key: string, ms: number, add: () => void): void {
     if (this.#signal?.aborted === true) return;
     const { clock } = this.#options;
     const atMs = clock.monotonicMs() + ms;
@@ -112,7 +123,7 @@ class KeyQueue implements WorkQueue {
     existing?.cancel();
     const cancel = clock.after(ms, () => {
       this.#timers.delete(key);
-      this.add(key);
+      add();
     });
     this.#timers.set(key, { atMs, cancel });
   }
@@ -136,12 +147,31 @@ class KeyQueue implements WorkQueue {
     this.#timers.clear();
     this.#waiting.clear();
     this.#again.clear();
+    for (const key of this.#background.keys()) this.#withdraw(key);
     if (this.#running.size === 0) this.#idle?.();
   };
 
   #enqueue(key: string, signal: AbortSignal): void {
-    const namespace = this.#options.namespaceOf?.(key) ?? parseKey(key).namespace ?? '';
-    this.#workers.enqueue(namespace, (worker) => void this.#work(key, worker, signal));
+    this.#workers.enqueue(this.#namespaceOf(key), (worker) => void this.#work(key, worker, signal));
+  }
+
+  #addBackground(key: string, signal: AbortSignal): void {
+    if (this.#waiting.has(key)) return;
+    const start = (worker: Worker): void => void this.#work(key, worker, signal);
+    const withdraw = this.#workers.enqueueBackground(this.#namespaceOf(key), start);
+    // A worker was free.
+    if (this.#running.has(key)) return;
+    this.#background.set(key, withdraw);
+    this.addAfter(key, backgroundLimitMs);
+  }
+
+  #withdraw(key: string): void {
+    this.#background.get(key)?.();
+    this.#background.delete(key);
+  }
+
+  #namespaceOf(key: string): string {
+    return this.#options.namespaceOf?.(key) ?? parseKey(key).namespace ?? '';
   }
 
   async #work(key: string, worker: Worker, signal: AbortSignal): Promise<void> {
@@ -153,6 +183,7 @@ class KeyQueue implements WorkQueue {
     }
     const { clock, deadlineMs, handle, name } = this.#options;
     this.#waiting.delete(key);
+    this.#background.delete(key);
     this.#running.add(key);
     this.#timers.get(key)?.cancel();
     this.#timers.delete(key);
@@ -161,7 +192,10 @@ class KeyQueue implements WorkQueue {
       const result = await handle(key, deadline.signal, (wait) => worker.whileIdle(wait, deadline.signal));
       this.#totals.handled += 1;
       this.#failures.delete(key);
-      if (result?.recheckMs !== undefined) this.addAfter(key, alignLongTimer(clock, result.recheckMs));
+      if (result?.recheckMs !== undefined) {
+        const add = () => (result.isBackground === true ? this.#addBackground(key, signal) : this.add(key));
+        this.#schedule(key, alignLongTimer(clock, result.recheckMs), add);
+      }
     } catch (error) {
       // An error after the stop is caused by the stop itself, and is not retried.
       if (!isAborted(signal)) this.#retry(key, error);

@@ -34,6 +34,19 @@ describe('base/fair-queue', () => {
     assert.equal(order.join(' '), 'a1 a2 b1 c1 a3 b2 a4');
   });
 
+  it("starts background work after its own namespace's other work, but in turn with other namespaces", () => {
+    const { queue, running, add, end, list } = open({ workers: 1 });
+    add('a1');
+    for (const name of ['a9', 'b9']) queue.enqueueBackground(name.charAt(0), (one) => running.set(name, one));
+    add('a2', 'a3');
+    const order = [];
+    for (let name = list(); name !== ''; name = list()) {
+      order.push(name);
+      end(name);
+    }
+    assert.equal(order.join(' '), 'a1 a2 b9 a3 a9');
+  });
+
   it('gives a free worker to the namespace that has the fewest', () => {
     const { add, end, list } = open({ workers: 3 });
     add(...many('a', 9), 'b1', 'b2');

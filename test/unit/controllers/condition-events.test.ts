@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { createConditionEvents } from '../../../src/controllers/condition-events.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { keyOf } from '../../../src/api/resource.ts';
 import type { Condition } from '../../../src/api/meta.ts';
-import { buildCondition, buildPool } from '../../support/build-objects.ts';
+import { buildCondition, buildInstance, buildPool } from '../../support/build-objects.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const creating: Partial<Condition> = { status: 'False', reason: 'Creating', message: 'waiting for b' };
@@ -144,4 +146,56 @@ describe('controllers/condition-events', () => {
       assert.deepEqual(world.told, want);
     });
   }
+
+  describe('in a burst', () => {
+    /** Blocks 30 instances, and returns the messages of their Warnings. */
+    function createBurstWorld(isWrittenInBulk: boolean) {
+      const clock = new FakeClock();
+      const cache = new Map<string, Instance>();
+      const messages: string[] = [];
+      const events = createConditionEvents<Instance>(
+        { get: (key) => cache.get(key) },
+        { record: (_about, _type, _reason, message) => messages.push(message) },
+        clock,
+        { isWrittenInBulk },
+      );
+      async function block({ namespace = 'shop', reason = 'ImageNotFound', isNew = true } = {}) {
+        const condition = buildCondition('Resolved', { status: 'False', reason, message: 'blocked' });
+        for (let index = 0; index < 30; index += 1) {
+          const { metadata, ...rest } = buildInstance(`web-${index}`);
+          const status = isNew ? {} : { conditions: [buildCondition('Resolved')] };
+          const stored = { ...rest, metadata: { ...metadata, namespace }, status };
+          cache.set(keyOf(stored), { ...stored, status: { conditions: [condition] } });
+          events.report(stored, [{ condition, isProblem: true, isBookkeeping: false }]);
+        }
+        await clock.advance(2_000);
+        return messages.splice(0);
+      }
+      return { clock, block };
+    }
+
+    it('warns of 25 new objects a minute, and says so in the last Event', async () => {
+      const { clock, block } = createBurstWorld(true);
+      const first = await block();
+      assert.equal(first.lastIndexOf('blocked'), 23);
+      assert.match(first.at(-1) ?? '', /^blocked .*further new objects/);
+      const second = await block();
+      await clock.advance(60_000);
+      assert.deepEqual([first.length, second.length, (await block()).length], [25, 0, 25]);
+    });
+
+    const others = [
+      { name: 'counts each namespace separately', next: { namespace: 'lab' }, want: 25 },
+      { name: 'counts each reason separately', next: { reason: 'ProfileNotFound' }, want: 25 },
+      { name: 'warns of every object that was reconciled before', next: { isNew: false }, want: 30 },
+      { name: 'does not limit other kinds', isWrittenInBulk: false, next: {}, want: 30 },
+    ];
+    for (const { name, isWrittenInBulk = true, next, want } of others) {
+      it(name, async () => {
+        const { block } = createBurstWorld(isWrittenInBulk);
+        await block();
+        assert.equal((await block(next)).length, want);
+      });
+    }
+  });
 });

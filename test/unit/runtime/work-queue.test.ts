@@ -178,6 +178,63 @@ describe('runtime/work-queue', () => {
     assert.deepEqual(reasons, ['DeadlineError: timed out after 1000 ms while handling test a']);
   });
 
+  describe('a background recheck', () => {
+    /** The key `old` asks for one after 500 ms. Each other key takes a second. */
+    async function startBacklog(keys: readonly string[]): Promise<World> {
+      const results = [{ recheckMs: 500, isBackground: true }];
+      const world: World = start((key) =>
+        key === 'old' ? Promise.resolve(results.shift()) : world.clock.sleep(1_000).then(nothing),
+      );
+      for (const key of ['old', ...keys]) world.queue.add(key);
+      await advance(world.clock, 500);
+      return world;
+    }
+
+    async function passSeconds({ clock }: World, seconds: number): Promise<void> {
+      for (let step = 0; step < 2 * seconds; step += 1) await advance(clock, 500);
+      await turn();
+    }
+
+    const listKeys = ({ seen }: World): string => seen.map((one) => one.replace(/@.*/, '')).join(' ');
+
+    it('is on time, and happens once, if a worker is free', async () => {
+      const world = await startBacklog([]);
+      await passSeconds(world, 70);
+      assert.deepEqual([world.seen, world.queue.counts.waiting], [['old@0', 'old@500'], 0]);
+    });
+
+    it('lets later keys go first', async () => {
+      const world = await startBacklog(['a']);
+      world.queue.add('b');
+      await passSeconds(world, 70);
+      assert.deepEqual([listKeys(world), world.queue.counts.waiting], ['old a b old', 0]);
+    });
+
+    it('is replaced by a change of its key', async () => {
+      const world = await startBacklog(['a']);
+      for (const key of ['old', 'b']) world.queue.add(key);
+      await passSeconds(world, 70);
+      assert.equal(listKeys(world), 'old a old b');
+    });
+
+    it('joins the other keys after a minute, if they never end', async () => {
+      const world = await startBacklog(['a', 'b']);
+      for (let second = 1; second <= 65; second += 1) {
+        world.queue.add(`new${second}`);
+        await passSeconds(world, 1);
+      }
+      assert.match(listKeys(world), /^old a b (new\d+ ){60,61}old new/);
+    });
+
+    it('is dropped when the queue stops', async () => {
+      const world = await startBacklog(['a']);
+      world.stop.abort();
+      await passSeconds(world, 1);
+      await world.done;
+      assert.deepEqual([listKeys(world), world.queue.counts.waiting], ['old a', 0]);
+    });
+  });
+
   it('stops after the running handlers have returned, and takes no new keys', async () => {
     const gate = Promise.withResolvers<undefined>();
     const { queue, seen, stop, done, clock } = start(() => gate.promise);
