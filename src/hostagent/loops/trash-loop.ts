@@ -14,6 +14,7 @@ import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../shared/record-store.ts';
 import { computeTrashBytesToFree } from '../storage/shortage.ts';
+import { listPoolsWithDisks } from '../trash/list-pools-with-disks.ts';
 import { StrayItems, type StrayRecord } from '../trash/stray-items.ts';
 import { reconcileItem } from '../trash/trash-agent.ts';
 import { TrashSpaceReclaimer } from '../trash/trash-space-reclaimer.ts';
@@ -72,13 +73,18 @@ export function createTrashLoops(
     strayItems.reconcile(disk, signal),
   );
 
-  const listWatched = (): readonly string[] => [
-    ...listOwn().map(({ spec }) => spec.pool),
-    ...pools
+  // A pool without items or disks has nothing to drop or to promise, so the resync of its own loop is enough.
+  const listWatched = (): readonly string[] => {
+    const withDisks = listPoolsWithDisks(informers);
+    const cheap = pools
       .list()
       .filter((one) => poolHas(one, 'cheapUsage') && findPart(keyOf(one))?.state === 'Created')
-      .map(keyOf),
-  ];
+      .map(keyOf);
+    return [
+      ...listOwn().map(({ spec }) => spec.pool),
+      ...cheap.filter((pool) => withDisks.has(pool) || findPart(pool)?.shortOfSpace === true),
+    ];
+  };
   const itemKeys = (): KeyStream =>
     mergeKeys(
       ownKeys(items),
