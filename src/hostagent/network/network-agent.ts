@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
@@ -110,7 +111,9 @@ async function createNetwork(
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };
   // Interfaces are recorded before they are added as ports and dropped after they are released, so that none is left behind.
   const takenInterfaces = [...new Set([...(record?.externalInterfaces ?? []), ...externalInterfaces])];
-  await records.put(name, { ...known, externalInterfaces: takenInterfaces });
+  const taking = { ...known, externalInterfaces: takenInterfaces };
+  // Each write syncs the disk twice, and most passes are resyncs that change nothing.
+  if (!isDeepStrictEqual(record, taking)) await records.put(name, taking);
   const { failure, observed } = await convergeNetworkComponents(driver, { ...spec, takenInterfaces }, signal);
   driver.keep?.(spec, observed);
   if (failure === undefined && takenInterfaces.length > externalInterfaces.length) {

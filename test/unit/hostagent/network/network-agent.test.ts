@@ -56,6 +56,7 @@ function build(differences: Partial<NetworkAgentDeps> = {}) {
   });
   return {
     guardedBy,
+    held,
     change: (spec: object) => clusterApi.mergePatch(networks, { name }, { spec }, {}),
     create: () =>
       clusterApi.create(networks, buildNetwork(name, { uid: 'n1', spec: { ipv4: { address: subnet } } })),
@@ -76,6 +77,15 @@ describe('hostagent/network/network-agent', () => {
     await world.create();
     assert.deepEqual(await world.run(refused), ['Pending', undefined]);
     assert.deepEqual(await world.run({ ipv4Address: subnet, conditions: null }), ['Created', subnet]);
+  });
+
+  it('does not write an unchanged record again', async () => {
+    const world = build();
+    await world.create();
+    await world.run({ ipv4Address: subnet });
+    const first = world.held.get(name) ?? assert.fail('there is no record');
+    await world.run({ ipv4Address: subnet });
+    assert.equal(world.held.get(name), first);
   });
 
   it("applies a network's ACLs even while its other setup steps fail", async () => {
