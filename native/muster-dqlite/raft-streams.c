@@ -211,11 +211,18 @@ static bool wait_for_tls(struct stream *stream, int rv, long long deadline_ms)
 	}
 }
 
+/* SSL_get_error() needs an empty error queue. It nearly always is, and clearing it costs more than looking. */
+static void clear_errors(void)
+{
+	if (ERR_peek_error() != 0)
+		ERR_clear_error();
+}
+
 static bool shake_hands(struct stream *stream, long long deadline_ms)
 {
 	for (;;) {
 		int rv;
-		ERR_clear_error();
+		clear_errors();
 		rv = SSL_do_handshake(stream->ssl);
 		if (rv == 1)
 			return true;
@@ -229,7 +236,7 @@ static bool send_all(struct stream *stream, const unsigned char *bytes, int leng
 	long long deadline_ms = now_ms() + STALL_LIMIT_MS;
 	for (;;) {
 		int rv;
-		ERR_clear_error();
+		clear_errors();
 		rv = SSL_write(stream->ssl, bytes, length);
 		if (rv > 0)
 			return true;
@@ -243,7 +250,7 @@ enum reading { GOT_DATA, NOTHING_YET, STREAM_ENDED };
 static enum reading receive(struct stream *stream, unsigned char *bytes, int size, int *length)
 {
 	int rv;
-	ERR_clear_error();
+	clear_errors();
 	rv = SSL_read(stream->ssl, bytes, size);
 	if (rv > 0) {
 		*length = rv;
@@ -452,6 +459,9 @@ static bool deliver(struct stream *stream, unsigned char *chunk)
 			return false;
 		stream->is_behind = true;
 		acknowledge(stream);
+		/* poll() reports what is left in the socket, but not what OpenSSL has read ahead. */
+		if (!SSL_has_pending(stream->ssl))
+			return true;
 	}
 	return reading == NOTHING_YET;
 }
@@ -461,6 +471,8 @@ static void deliver_until_end(struct stream *stream)
 	struct pollfd watched[2] = {{.fd = stream->tcp, .events = POLLIN}, {.fd = stream->plain, .events = POLLIN}};
 	unsigned char *chunk = malloc(CHUNK_BYTES);
 
+	/* One read for each heartbeat. Only after the handshake, which must leave the first message in the socket. */
+	SSL_set_read_ahead(stream->ssl, 1);
 	while (chunk != NULL) {
 		int rv = poll(watched, 2, acknowledge(stream));
 		if (rv < 0 && errno != EINTR)
