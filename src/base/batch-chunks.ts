@@ -8,13 +8,6 @@ export async function* batchChunks(chunks: AsyncIterable<Uint8Array>): AsyncGene
   const held: Uint8Array[] = [];
   let heldBytes = 0;
   for await (const chunk of chunks) {
-    if (chunk.length >= 2 * batchBytes) {
-      if (heldBytes > 0) yield Buffer.concat(held.splice(0));
-      heldBytes = 0;
-      triggerGcForChunk(chunk);
-      yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-      continue;
-    }
     triggerGcForChunk(chunk, 3);
     held.push(chunk);
     heldBytes += chunk.length;

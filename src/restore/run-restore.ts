@@ -141,8 +141,9 @@ async function withSpace(
 ): Promise<RestorePlan> {
   const items = hasFeature(facts, 'trashSwaps') ? await listAll(job.own, trashItems) : [];
   const quotas = await listAll<StorageQuota>(job.own, resourceQuotas);
-  const sized = { ...plan, isStreamed: source.stream !== undefined };
-  const drops = checkSpace(facts, sized, await readStaging(deps, job, facts), { items, quotas });
+  const isStreamed = source.stream !== undefined;
+  const staging = isStreamed && plan.images.length === 0 ? new Map<string, number>() : await readStaging(deps, job, facts);
+  const drops = checkSpace(facts, { ...plan, isStreamed }, staging, { items, quotas });
   // The requester may not be allowed to know the items of other namespaces.
   const notes = drops.map(
     ({ metadata: { name, namespace } }) =>

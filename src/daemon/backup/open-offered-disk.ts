@@ -3,7 +3,6 @@ import { createGunzip } from 'node:zlib';
 import type { KnownRange } from '../../api/storage/known-range.ts';
 import type { BackupDirectory } from '../../backup/backup-directory.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
-import { batchChunks } from '../../base/batch-chunks.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { parseTar } from '../../base/tar/plain-files.ts';
 import { parseImageMetadata } from '../../hostagent/image/image-metadata.ts';
@@ -30,9 +29,9 @@ export async function openOfferedDisk(
   async function* read(signal: AbortSignal, known?: KnownRange): AsyncGenerator<Buffer> {
     let doneBytes = 0;
     const shifted = known && { ...known, startBytes: known.startBytes + metadataBytes };
-    for await (const chunk of batchChunks(directory.read(item, signal, shifted))) {
+    for await (const chunk of directory.read(item, signal, shifted)) {
       observer.onProgress((doneBytes += chunk.length));
-      yield chunk;
+      yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     }
   }
   async function* open(parent: AbortSignal, known?: KnownRange): AsyncGenerator<Buffer> {

@@ -5,6 +5,7 @@ import { PackCache } from '../pack-cache.ts';
 import type { RepositoryFile, RepositoryFiles } from '../repository-files.ts';
 import { BlobIndex, type StoredBlob } from './blob-index.ts';
 import { decodeBlob, decodeFile, decodeKeyFile, maxDecodedBytes } from './decode.ts';
+import { free } from './large-buffers.ts';
 
 interface LoadedIndex {
   readonly blobs: BlobIndex;
@@ -94,8 +95,9 @@ export class BlobStore {
     const stored = new Map<string, Buffer>();
     const parts: Buffer[] = [];
     await runInLanes(joinNeighbors(blobs), { width: filesAtOnce }, async (part) => {
-      const bytes = await readAll(await this.#files.open({ type: 'data', name: part.pack }, signal, part));
-      if (bytes === undefined) return;
+      const chunks = await this.#files.open({ type: 'data', name: part.pack }, signal, part);
+      if (chunks === undefined) return;
+      const bytes = await readPart(chunks, part.end - part.start);
       parts.push(bytes);
       for (const { id, offset, storedBytes } of part.blobs)
         stored.set(id, bytes.subarray(offset - part.start, offset - part.start + storedBytes));
@@ -122,10 +124,15 @@ export class BlobStore {
   }
 }
 
-/** A buffer that has waited is in the old generation, and V8 would mark musterd's whole heap to get it back. */
-function free({ buffer, length }: Buffer): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === length && length > Buffer.poolSize)
-    buffer.transfer(0);
+/** Copies each chunk at once, so that it is short-lived. What the pack lacks stays zero. */
+async function readPart(chunks: Chunks, sizeBytes: number): Promise<Buffer> {
+  const bytes = Buffer.alloc(sizeBytes);
+  let filledBytes = 0;
+  for await (const chunk of chunks) {
+    bytes.set(chunk.subarray(0, sizeBytes - filledBytes), filledBytes);
+    filledBytes = Math.min(filledBytes + chunk.length, sizeBytes);
+  }
+  return bytes;
 }
 
 function joinNeighbors(blobs: readonly StoredBlob[]): readonly PackPart[] {

@@ -6,6 +6,7 @@ import { zstdDecompress, zstdDecompressSync } from 'node:zlib';
 import { isJsonObject, parseJson, valueAt } from '../../../base/json-object.ts';
 import { scrypt } from '../../../base/scrypt.ts';
 import { mebibyte } from '../../../base/sizes.ts';
+import { free, takeOver } from './large-buffers.ts';
 
 export interface Blob {
   /** The SHA-256 of its content. */
@@ -71,6 +72,7 @@ export async function decodeBlob(
     const plain = decrypt(key, stored);
     const inflate = blob.sizeBytes < largeBytes ? zstdDecompressSync : decompress;
     const content = isCompressed ? takeOver(await inflate(plain, options), options.chunkSize) : plain;
+    if (isCompressed) free(plain);
     return (await isBlob(blob, content)) ? content : undefined;
   } catch {
     return undefined;
@@ -82,14 +84,6 @@ export async function isBlob({ id, sizeBytes }: Blob, content: Buffer): Promise<
   if (sizeBytes < largeBytes) return hash('sha256', content, 'hex') === id;
   const view = content as Buffer<ArrayBuffer>; // no shared memory is used
   return Buffer.from(await subtle.digest('SHA-256', view)).toString('hex') === id;
-}
-
-/** zlib keeps its output buffer until V8 marks the whole heap, which took most of a restore's CPU time. */
-function takeOver(output: Buffer, chunkBytes: number): Buffer {
-  const { buffer, byteOffset, length } = output;
-  const isOwn =
-    buffer instanceof ArrayBuffer && buffer.byteLength === chunkBytes && chunkBytes > Buffer.poolSize;
-  return isOwn ? Buffer.from(buffer.transfer(), byteOffset, length) : output;
 }
 
 function decrypt(key: Buffer, bytes: Buffer): Buffer {

@@ -44,7 +44,8 @@ export async function* readSnapshot(
     return { batch, fetched: await store.fetch(lacking, signal) };
   });
   for await (const content of mapAhead(listFetched(fetching), maxWaitingBytes, ({ decode }) => decode())) {
-    triggerGcForChunk(content);
+    // Half as often as usual, so that few blobs see two collections.
+    triggerGcForChunk(content, 0.5);
     yield content;
   }
 }
