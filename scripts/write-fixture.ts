@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members] [declared] [policies]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [pieces] [nfs] [trash] [settings] [volumes] [members] [declared] [policies] [fleet]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -82,6 +82,17 @@ const formats: Readonly<Record<string, string>> = {
     kubectl apply --server-side -f out/site.json -f out/once.json
     muster project promote-replica site --force
     kubectl wait --for=delete operation/once --timeout=60s`,
+  // With `web`, these are two disks more than one repository takes.
+  fleet: `
+    for n in $(seq 10 42); do muster volume create local v$n --target n1; done
+    files=$(kubectl get storagevolume v42 -o jsonpath={.status.path})
+    echo 'in the second repository' >"\${files:?}/note"
+    mkdir backups
+    muster backup create nightly "$PWD/backups" --member n1 --key-file out/backup.key
+    muster backup run nightly
+    tar -cJf out/cluster-backup.tar.xz backups
+    kubectl delete storagevolumes --all
+    muster trash purge --all --yes`,
   policies: `
     kubectl apply -f release/examples/policies/owner-label.yaml
     kubectl annotate namespace default muster.dev/skip-trash=true

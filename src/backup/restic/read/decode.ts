@@ -1,6 +1,6 @@
 // restic's encryption and compression, as its design document describes them. Muster only reads them: see ADR 286.
 // No MAC is checked, because all that is used has a SHA-256 that the backup's index implies.
-import { createDecipheriv, hash, subtle } from 'node:crypto';
+import { createDecipheriv, hash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { zstdDecompress, zstdDecompressSync } from 'node:zlib';
 import { isJsonObject, parseJson, valueAt } from '../../../base/json-object.ts';
@@ -73,17 +73,14 @@ export async function decodeBlob(
     const inflate = blob.sizeBytes < largeBytes ? zstdDecompressSync : decompress;
     const content = isCompressed ? takeOver(await inflate(plain, options), options.chunkSize) : plain;
     if (isCompressed) free(plain);
-    return (await isBlob(blob, content)) ? content : undefined;
+    return isBlob(blob, content) ? content : undefined;
   } catch {
     return undefined;
   }
 }
 
-export async function isBlob({ id, sizeBytes }: Blob, content: Buffer): Promise<boolean> {
-  if (content.length !== sizeBytes) return false;
-  if (sizeBytes < largeBytes) return hash('sha256', content, 'hex') === id;
-  const view = content as Buffer<ArrayBuffer>; // no shared memory is used
-  return Buffer.from(await subtle.digest('SHA-256', view)).toString('hex') === id;
+export function isBlob({ id, sizeBytes }: Blob, content: Buffer): boolean {
+  return content.length === sizeBytes && hash('sha256', content, 'hex') === id;
 }
 
 function decrypt(key: Buffer, bytes: Buffer): Buffer {

@@ -147,7 +147,7 @@ async function readIfSame(
 ): Promise<Buffer | undefined> {
   for await (const _ of readSome(copy, skipBytes));
   const content = Buffer.concat(await Array.fromAsync(readSome(copy, blob.sizeBytes)));
-  return (await isBlob(blob, content)) ? content : undefined;
+  return isBlob(blob, content) ? content : undefined;
 }
 
 async function* batchBlobs(
