@@ -163,6 +163,23 @@ describe('cluster: what earlier commits have stored', function () {
     await assert.rejects(host.run(`${apply} afc40a17/once.json`), /deleted after it had finished/);
   });
 
+  it('keeps the policy and the expiry of d15109eb, and restores a volume from its muster-cluster-backup/4', async () => {
+    const backup = '"$PWD/backups" --key-file d15109eb/backup.key';
+    await host.run(`
+      tar --numeric-owner --xattrs --xattrs-include='*' -xf d15109eb/member.tar.xz
+      tar -xf d15109eb/cluster-backup.tar.xz
+      grep -q muster-cluster-backup/4 backups/*/backup.json
+      start_member
+      muster backup verify ${backup}`);
+    await expectOutput('kubectl get instance web -o jsonpath={.spec.expiresAt}', '2126-01-01T00:00:00Z');
+    assert.match(await host.run('muster volume create local unowned 2>&1'), /the label "owner" is required/);
+    await eventually('the restore', 60_000, () => host.run(`muster backup restore ${backup} --volume v42`));
+    await expectOutput(
+      'cat "$(kubectl get storagevolume v42 -o jsonpath={.status.path})/note"',
+      'in the second repository',
+    );
+  });
+
   it('restores muster-backup/1', async () => {
     await host.run(`
       gunzip 3efc411a/backup.tar.gz
