@@ -2,6 +2,7 @@ import { type Capture, type Consistency, findInconsistency } from '../api/captur
 import type { Image, ImageSpec } from '../api/generated/image.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 
 /** A Full backup has a file for each disk. An Incremental one keeps them in a restic repository. */
 export const backupHeaderFormats = {
@@ -100,6 +101,11 @@ export function isRepositoryName(name: unknown): name is string {
 
 export function listRepositories(label: BackupHeader | undefined): readonly string[] {
   return [label?.repository, label?.moreRepositories].flat().filter(isRepositoryName);
+}
+
+/** The index has the checksum of all content, so two copies of a backup are the same if this is. */
+export function digestIndex(index: BackupIndex): string {
+  return sha256Hex(JSON.stringify(index));
 }
 
 const words = { Image: 'image', Instance: 'instance', StorageVolume: 'volume' } as const;

@@ -75,12 +75,11 @@ async function saveGroup(
   for (const one of group) {
     signal.throwIfAborted();
     const done = items.length + missing.length;
-    const doing = `${done + 1} of ${total}: ${nameSubject(one)}`;
-    await saving.report(doing, { done, total });
+    await saving.report(describeSaving(one, saving.progress), { done, total });
     signal.throwIfAborted();
     captured ??= await capture(deps, group, saving.schedule, signal);
     try {
-      items.push(await save(deps, saving, { one, doing, captured: captured.get(one.uid) }, signal));
+      items.push(await save(deps, saving, { one, captured: captured.get(one.uid) }, signal));
     } catch (error) {
       signal.throwIfAborted();
       const failure = sanitizeAndTruncateLine(describeError(error), 500);
@@ -91,6 +90,10 @@ async function saveGroup(
   // Snapshots that cannot be deleted now are deleted at the end of the backup, or expire.
   if (group[0]?.kind !== 'Image')
     await removeSnapshots(deps, saving.schedule, signal, group).catch(() => undefined);
+}
+
+function describeSaving(one: ItemToBackUp, { items, missing, total }: Progress): string {
+  return `${items.length + missing.length + 1} of ${total}: ${nameSubject(one)}`;
 }
 
 interface Captured {
@@ -125,18 +128,14 @@ async function capture(
 
 async function save(
   { clock }: DiskStreamDeps,
-  { writer, show }: Saving,
-  {
-    one,
-    doing,
-    captured,
-  }: { readonly one: ItemToBackUp; readonly doing: string; readonly captured: Captured | Error | undefined },
+  { writer, progress, show }: Saving,
+  { one, captured }: { readonly one: ItemToBackUp; readonly captured: Captured | Error | undefined },
   signal: AbortSignal,
 ): Promise<BackupItem> {
   if (captured instanceof Error) throw captured;
   const describe = createProgressMeter(clock, 'read');
   let amount: ByteProgress = { doneBytes: 0 };
-  const showAmount = (): void => void show(`${doing}, ${describe(amount)}`);
+  const showAmount = (): void => void show(`${describeSaving(one, progress)}, ${describe(amount)}`);
   const saved = await withIdleTimeout(
     clock,
     (moved, until) =>

@@ -94,6 +94,18 @@ describe('smoke: members save and restore their own disks', function () {
     assert.equal(await inside('three', 'md5sum -c /sum'), '/large: OK');
     assert.match(readFileSync(second().logFile, 'utf8'), /another member relays a backup to this one/);
     await muster('delete --force three');
+    await cluster().kubectl(['delete', 'quota', 'none']);
+  });
+
+  it("takes the disk from the client if the destination's backup differs from the client's", async () => {
+    const [own = '', copy = ''] = ['own', 'copy'].map((name) => path.join(cluster().directory, name));
+    const swap =
+      'cp -a "$0" "$1"; sed -i s/instance.default.two.tar/instance.default.one.tar/ "$0"/*/index.json';
+    await runCommand('sh', ['-ec', swap, own, copy]);
+    const said = await muster(`backup restore ${copy} --instance two --as three --target n2`);
+    assert.match(said, /instance default\/two: sending/);
+    assert.equal(await inside('three', 'md5sum -c /sum'), '/large: OK');
+    await muster('delete --force three');
   });
 
   it('keeps an overwritten instance running and whole when its member is killed during the stream', async () => {

@@ -95,6 +95,9 @@ export const restoreRefusedReason = 'Refused';
  */
 export const restoredByAnnotation = 'muster.dev/restored-by';
 
+/** On a BackupRestore without a schedule: which content its client has opened under the backup's ID. */
+export const indexDigestAnnotation = 'muster.dev/backup-index-digest';
+
 /** An extra attribute of the user that a BackupRestore impersonates. No login or client impersonation can have it. */
 export const restoreUserExtraKey = 'authentication.muster.dev/backup-restore';
 

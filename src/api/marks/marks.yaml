@@ -73,6 +73,16 @@ backup:
   meaning: >-
     The BackupSchedule that took the Snapshot, or the UID of the owner of the disk that the Image carries.
 
+backup-index-digest:
+  part: annotation
+  setBy: internal
+  on: BackupRestore
+  guard: writer
+  copy: drop
+  restore: drop
+  meaning: >-
+    The SHA-256 of the backup's index as the client has read it. Members read the disks from the schedule's destination only if it has the same index.
+
 carried:
   part: annotation
   setBy: internal

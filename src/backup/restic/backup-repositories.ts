@@ -74,6 +74,8 @@ export class BackupRepositories {
   /** Resolves once the subject's repository exists. Without a subject, that is the one of the store. */
   async open(subject?: BackupSubject): Promise<Repository> {
     const name = this.nameOf(subject);
+    const cause = this.#order.chosen.unchecked.get(name);
+    if (cause !== undefined) throw new Error(`${name} cannot be checked`, { cause });
     await this.#creations.get(name);
     return new Repository(this.#order.place, name);
   }
@@ -93,7 +95,7 @@ export class BackupRepositories {
   /** A new repository has nothing to prune. */
   prune(work: ResticOperationOptions): Promise<void> {
     const { chosen, place } = this.#order;
-    const names = this.#names.filter((name) => chosen.existing.has(name));
+    const names = this.#names.filter((name) => chosen.existing.has(name) && !chosen.unchecked.has(name));
     const width = Math.min(repositoriesAtOnce, names.length);
     return runInLanes(names, { width }, (name) => new Repository(place, name).prune(work, width));
   }

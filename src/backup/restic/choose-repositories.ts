@@ -16,6 +16,8 @@ export interface ChosenRepositories {
   readonly more: readonly string[];
   /** Those that need not be created. */
   readonly existing: ReadonlySet<string>;
+  /** The errors of those whose check could not run. They stay in the schedule, but take no disk in this run. */
+  readonly unchecked: ReadonlyMap<string, unknown>;
   /** Why a repository of the last backup cannot be used. */
   readonly damage: string | undefined;
   readonly checkedPart: number | undefined;
@@ -44,14 +46,21 @@ export async function chooseRepositories(
     name.startsWith(prefixOf(place, label)),
   );
   const damages = new Map<string, string>();
+  const unchecked = new Map<string, unknown>();
+  const mains = earlier.map((one) => one?.repository);
   await runInLanes(candidates, { width: repositoriesAtOnce }, async (name) => {
-    const repository = new Repository(place, name);
-    await repository.files.takeOver(work.signal);
-    const found = await repository.findDamage([checkedPart, parts], work);
-    if (found !== undefined) damages.set(name, found);
+    try {
+      const repository = new Repository(place, name);
+      await repository.files.takeOver(work.signal);
+      const found = await repository.findDamage([checkedPart, parts], work);
+      if (found !== undefined) damages.set(name, found);
+    } catch (error) {
+      // No backup is possible without the repository of the store.
+      if (mains.includes(name) || work.signal.aborted) throw error;
+      unchecked.set(name, error);
+    }
   });
   const sound = candidates.filter((name) => !damages.has(name));
-  const mains = earlier.map((one) => one?.repository);
   const main = sound.find((name) => mains.includes(name)) ?? nameRepository(place, label);
   // An interrupted run may not have created its repositories.
   const damaged = listRepositories(last).find((name) => damages.has(name));
@@ -59,6 +68,7 @@ export async function chooseRepositories(
     main,
     more: sound.filter((name) => !mains.includes(name)),
     existing: new Set(sound),
+    unchecked,
     damage: damaged && `${damaged} is damaged: ${damages.get(damaged) ?? ''}`,
     checkedPart: sound.length === 0 ? undefined : checkedPart,
     last,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
-import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { indexDigestAnnotation, isRestoreFinished } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { withProgressReports } from '../../api/formats/progress.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
@@ -10,7 +10,7 @@ import { backupRestores, images } from '../../api/generated/resources.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { ObjectName } from '../../api/resource.ts';
-import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
+import { digestIndex, nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { batchChunks } from '../../base/batch-chunks.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -34,12 +34,14 @@ const results: Readonly<Record<string, string>> = {
 export async function requestRestore(
   { clusterApi, signal }: ClusterConnection,
   wanted: BackupRestoreSpec,
+  { index }: OpenedBackup,
 ): Promise<BackupRestore> {
   const spec = JSON.parse(JSON.stringify(wanted)) as BackupRestoreSpec; // without undefined fields, as the API returns it
   const { items } = await clusterApi.list(backupRestores, {}, signal);
   const running = items.find((one) => !isRestoreFinished(one) && isDeepStrictEqual(one.spec, spec));
   const { apiVersion, kind } = backupRestores;
-  const metadata = { name: `restore-${randomBytes(4).toString('hex')}` };
+  const annotations = { [indexDigestAnnotation]: digestIndex(index) };
+  const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, annotations };
   return running ?? clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
 }
 

@@ -95,7 +95,7 @@ export async function restoreIntoCluster(
   };
   const spec = { backup: backup.label.id, of, to, overwrite, keepVolumes, isolated };
   const data = { contents: packContents(await readContents(backup, of, spec, signal)) };
-  const restore = await requestRestore(connection, spec);
+  const restore = await requestRestore(connection, spec, backup);
   const { name, uid = '' } = restore.metadata;
   const ownerReferences = [{ apiVersion: backupRestores.apiVersion, kind: backupRestores.kind, name, uid }];
   const metadata = { ...nameContentsSecret(restore), ownerReferences };

@@ -66,7 +66,7 @@ async function restoreDisks(
     const range = [states.length, states.length + maxItems] as const;
     const items = addressed.slice(...range);
     const spec = { backup: backup.label.id, items, replace, newPools: [...flags.newPool] };
-    const restore = await requestRestore(connection, spec);
+    const restore = await requestRestore(connection, spec, backup);
     const { status } = await followRestore(connection, restore, backup, all.slice(...range));
     const { reason, message = '' } = findCondition(status, 'Failed') ?? {};
     if (reason === restoreRejectedReason) throw new UsageError(message);

@@ -3,6 +3,8 @@ import { createGunzip } from 'node:zlib';
 import type { KnownRange } from '../../api/storage/known-range.ts';
 import type { BackupDirectory } from '../../backup/backup-directory.ts';
 import { nameSubject } from '../../backup/backup-index.ts';
+import type { Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { parseTar } from '../../base/tar/plain-files.ts';
 import { parseImageMetadata } from '../../hostagent/image/image-metadata.ts';
@@ -10,7 +12,10 @@ import { findDiskInArchive } from '../../hostagent/storage/content/split-disk-ar
 import type { OfferedDisk } from '../../hostagent/storage/offered-disks.ts';
 import type { DiskOrder } from '../../restore/sources/stream-disk.ts';
 
+const stallMs = 15 * 60_000;
+
 export interface ReadingObserver {
+  readonly clock: Clock;
   /** Ends every read. */
   readonly signal: AbortSignal;
   readonly onProgress: (doneBytes: number) => void;
@@ -29,9 +34,14 @@ export async function openOfferedDisk(
   async function* read(signal: AbortSignal, known?: KnownRange): AsyncGenerator<Buffer> {
     let doneBytes = 0;
     const shifted = known && { ...known, startBytes: known.startBytes + metadataBytes };
+    // A read from a dead file server cannot be aborted, so the observer is told without waiting for it.
+    using stall = createDeadline(observer.clock, stallMs, 'reading the backup');
+    stall.signal.addEventListener('abort', () => observer.onFailure(stall.signal.reason));
     for await (const chunk of directory.read(item, signal, shifted)) {
+      stall.lift();
       observer.onProgress((doneBytes += chunk.length));
       yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+      stall.renew();
     }
   }
   async function* open(parent: AbortSignal, known?: KnownRange): AsyncGenerator<Buffer> {

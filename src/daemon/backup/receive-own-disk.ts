@@ -14,7 +14,6 @@ import type {
 import { BackupDirectory } from '../../backup/backup-directory.ts';
 import type { BackupStore } from '../../backup/backup-store.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
-import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import {
   chooseStore,
   openBackupDestination,
@@ -113,14 +112,9 @@ export function createRestoreSubresources(deps: ReceivingDeps): readonly Streame
     const onFailure = (error: unknown): void => ended.abort(error);
     try {
       const onProgress = (doneBytes: number): void => void (progress.doneBytes = doneBytes);
-      const opening = openDirectory(call, order).then((directory) =>
-        withIdleTimeout(
-          clock,
-          () => openOfferedDisk(directory, order, { signal, onProgress, onFailure }),
-          signal,
-        ),
-      );
-      stack.use(host.offeredDisks.offer(order.target, await opening));
+      const directory = await openDirectory(call, order);
+      const opening = openOfferedDisk(directory, order, { clock, signal, onProgress, onFailure });
+      stack.use(host.offeredDisks.offer(order.target, await raceWithAbort(opening, signal)));
       if (!signal.aborted) await once(signal, 'abort');
     } catch (error) {
       onFailure(error);

@@ -1,9 +1,10 @@
+import { indexDigestAnnotation } from '../../api/cluster/backup.ts';
 import { hasFeature } from '../../api/cluster/features.ts';
 import { createProgressMeter } from '../../api/formats/progress.ts';
 import { backupRestores, backupSchedules, clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { nameSubject, type BackupItem } from '../../backup/backup-index.ts';
+import { digestIndex, nameSubject, type BackupItem } from '../../backup/backup-index.ts';
 import { scheduleOfBackup } from '../../backup/catalog.ts';
 import {
   openBackupAtDestination,
@@ -15,15 +16,19 @@ import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { requireMemberEndpoint } from '../../backup/open-content.ts';
 import { openRelayedStore } from '../../backup/relayed-store.ts';
 import { createDeadline } from '../../base/deadline.ts';
+import { describeError } from '../../base/describe-error.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
+import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { throttle } from '../../base/throttle.ts';
+import type { EventRecorder } from '../../runtime/record-event.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { read } from '../client.ts';
 import type { RestoreJob } from '../restore-job.ts';
 import type { StreamDisk } from './source.ts';
 import { streamDisk, StreamError, type DiskOrder, type StreamingDeps } from './stream-disk.ts';
 
-export type BackupSourceDeps = Omit<DestinationDeps, 'clusterApi'> & StreamingDeps;
+export type BackupSourceDeps = Omit<DestinationDeps, 'clusterApi'> &
+  StreamingDeps & { readonly events: Pick<EventRecorder, 'record'> };
 
 export type ScheduledBackup = OpenedBackup & Pick<DiskOrder, 'relay' | 'schedule'>;
 
@@ -55,26 +60,31 @@ export async function openScheduledBackup(
 }
 
 /**
- * For a restore whose client has the backup: returns a stream from the schedule that wrote it, or undefined if the backup is not
- * there. What fails is left to the client, whose copy may be another one, and intact.
+ * For a restore whose client has the backup: returns a stream from the schedule that wrote it, or undefined unless that has the
+ * very same backup. What fails is left to the client, whose copy may be intact.
  */
 export async function findScheduledStream(
   deps: BackupSourceDeps,
   job: RestoreJob,
 ): Promise<StreamDisk | undefined> {
+  const digest = job.restore.metadata.annotations?.[indexDigestAnnotation];
+  if (digest === undefined) return undefined;
   using deadline = createDeadline(deps.clock, reachMs, 'reaching the destination', job.own.signal);
   const { signal } = deadline;
   const schedule = scheduleOfBackup(job.restore.spec.backup);
   const opening = openScheduledBackup(deps, { ...job, own: { ...job.own, signal } }, schedule);
   const backup = await raceWithAbort(opening, signal).catch(() => undefined);
-  const stream = backup && (await createDiskStreamer(deps, job, backup));
-  if (backup === undefined || stream === undefined) return undefined;
+  if (backup === undefined || digestIndex(backup.index) !== digest) return undefined;
+  const stream = await createDiskStreamer(deps, job, backup);
+  if (stream === undefined) return undefined;
   const uids = new Set(backup.index.items.map(({ uid }) => uid));
   return async (target, uid, wait) =>
     uids.has(uid) &&
     stream(target, uid, wait).catch((error: unknown) => {
-      if (error instanceof StreamError) return false;
-      throw error;
+      if (!(error instanceof StreamError)) throw error;
+      const message = `${describeError(error)}; the client uploads it instead`;
+      deps.events.record(job.restore, 'Warning', 'StreamFailed', sanitizeAndTruncateLine(message, 1_000));
+      return false;
     });
 }
 

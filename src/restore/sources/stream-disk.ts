@@ -66,6 +66,7 @@ export async function streamDisk(
     for await (const line of splitLines(await sendStreamingRequest(endpoint, request, silence.signal))) {
       const { doneBytes = 0, failure } = JSON.parse(line) as DiskRestoreStatusLine; // written by a member
       if (failure !== undefined) throw new Error(failure);
+      signal.throwIfAborted();
       silence.lift();
       await onProgress(doneBytes);
       silence.renew();

@@ -22,7 +22,11 @@ describe('backup: more disks than one repository takes', function () {
   before(async () => (directory = await mkdtemp(path.join(tmpdir(), 'muster-fleet-'))));
   after(() => rm(directory, { recursive: true }));
 
-  async function backUp(day: number, read?: (name: string) => Promise<string> | string) {
+  async function backUp(
+    day: number,
+    read?: (name: string) => Promise<string> | string,
+    backupStore = openDirectoryStore(directory),
+  ) {
     const label = {
       id: `nightly-2026010${day}-000000-abcdef`,
       startedAt: `2026-01-0${day}T00:00:00Z`,
@@ -31,7 +35,7 @@ describe('backup: more disks than one repository takes', function () {
       ...({ isEncrypted: false, format: backupHeaderFormats.Incremental, state: 'Unfinished' } as const),
     };
     const { deps, listSnapshots } = createFakeFleet(members, read);
-    const place = { backupStore: openDirectoryStore(directory), key: undefined };
+    const place = { backupStore, key: undefined };
     const hooks = { report: () => Promise.resolve(), warn: (reason: string) => void warnings.push(reason) };
     const run = { place, label, spec: { keep: 1 }, disksPerRepository: 2, ...hooks };
     const taken = await runBackup(deps, run, signal);
@@ -79,10 +83,23 @@ describe('backup: more disks than one repository takes', function () {
     assert.equal(await runCommand('env', ['RESTIC_PASSWORD=muster', 'restic', ...dump]), 'disk of c');
   });
 
+  it('misses only the disks of a repository that cannot be reached', async () => {
+    const [, other = ''] = listRepositories(first.label);
+    const store = openDirectoryStore(directory);
+    const listTree: typeof store.listTree = (name, until) =>
+      name.startsWith(other) ? Promise.reject(new Error('an I/O error')) : store.listTree(name, until);
+    const { index, label } = await backUp(3, undefined, { ...store, listTree });
+    assert.deepEqual(listRepositories(label), listRepositories(first.label));
+    assert.deepEqual(
+      index.missing.map(({ name, reason }) => `${name}: ${reason}`),
+      [`c: ${other} cannot be checked: an I/O error`],
+    );
+  });
+
   it('replaces only the repository that is damaged', async () => {
     const [main = '', other = ''] = listRepositories(first.label);
     await rm(`${directory}/${other}/config`);
-    const third = await backUp(3);
+    const third = await backUp(4);
     assert.deepEqual(
       [third.label.state, third.label.repository, warnings],
       ['Complete', main, ['RepositoryDamaged']],

@@ -390,5 +390,9 @@ describe('checkSpace', () => {
       const members = facts.members.map((member) => ({ ...member, status }) as typeof member);
       assert.throws(() => checkSpace({ ...facts, members }, plan(overwrite), new Map()), message);
     });
-  it('stages all disks of an overwrite at once', () => assert.throws(check(overwrite, 2), /for staging/));
+  it('stages the disks of an overwrite one at a time', () => assert.doesNotThrow(check(overwrite, 2)));
+  it('needs no staging space for disks that are streamed', () =>
+    assert.doesNotThrow(() =>
+      checkSpace(buildFacts(overwrite), { ...plan(overwrite), isStreamed: true }, new Map()),
+    ));
 });
