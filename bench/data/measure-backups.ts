@@ -95,7 +95,10 @@ export async function measureBackups(site: Site, { name, change }: Subject): Pro
   results.figures[`${name}: added`] =
     (await cluster.get(backupSchedules, name)).status?.lastComplete?.addedBytes ?? 0;
   await rm(plain, { recursive: true });
-  if (name === 'vm') return await measureOverwrite(site, { name, change });
+  if (name === 'vm') {
+    await measureOverwrite(site, { name, change });
+    return;
+  }
 
   await setLoad(muster, name, true);
   await sleep(10_000);

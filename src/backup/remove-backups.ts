@@ -1,4 +1,4 @@
-import { runInLanes } from '../base/run-in-lanes.ts';
+import { runInLanes } from '../runtime/run-in-lanes.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { listRepositories, type BackupHeader } from './backup-index.ts';
 import { listBackups, listBackupsOfSameSchedule } from './catalog.ts';

@@ -5,7 +5,7 @@ import { instances, snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { describeError } from '../base/describe-error.ts';
 import { repeat } from '../base/repeat.ts';
-import { runInLanes, type Lanes } from '../base/run-in-lanes.ts';
+import { runInLanes, type Lanes } from '../runtime/run-in-lanes.ts';
 import { sanitizeAndTruncateLine } from '../base/sanitize-line.ts';
 import { throttle } from '../base/throttle.ts';
 import { nameSubject, type BackupItem, type BackupSubject, type MissingItem } from './backup-index.ts';

@@ -142,7 +142,8 @@ async function withSpace(
   const items = hasFeature(facts, 'trashSwaps') ? await listAll(job.own, trashItems) : [];
   const quotas = await listAll<StorageQuota>(job.own, resourceQuotas);
   const isStreamed = source.stream !== undefined;
-  const staging = isStreamed && plan.images.length === 0 ? new Map<string, number>() : await readStaging(deps, job, facts);
+  const staging =
+    isStreamed && plan.images.length === 0 ? new Map<string, number>() : await readStaging(deps, job, facts);
   const drops = checkSpace(facts, { ...plan, isStreamed }, staging, { items, quotas });
   // The requester may not be allowed to know the items of other namespaces.
   const notes = drops.map(

@@ -1,5 +1,5 @@
 import { FairQueue } from '../../base/fair-queue.ts';
-import { runInLanes } from '../../base/run-in-lanes.ts';
+import { runInLanes } from '../../runtime/run-in-lanes.ts';
 import type { BackupHeader, BackupIndex, BackupSubject } from '../backup-index.ts';
 import { assignRepositories } from './assign-repositories.ts';
 import { nameRepository, type ChosenRepositories } from './choose-repositories.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { runInLanes } from '../../base/run-in-lanes.ts';
+import { runInLanes } from '../../runtime/run-in-lanes.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { listRepositories, type BackupHeader } from '../backup-index.ts';
 import { listBackups, listBackupsOfSameSchedule } from '../catalog.ts';

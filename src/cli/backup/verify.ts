@@ -5,7 +5,7 @@ import { repositoriesAtOnce, type Repository } from '../../backup/restic/reposit
 import { withIdleTimeout } from '../../backup/idle-timeout.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { runInLanes } from '../../base/run-in-lanes.ts';
+import { runInLanes } from '../../runtime/run-in-lanes.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
 
 /** Verifies that a backup is unchanged since the cluster checked it. Continues after a damaged file. */

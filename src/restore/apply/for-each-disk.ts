@@ -1,5 +1,5 @@
 import { members } from '../../api/generated/resources.ts';
-import { runInLanes } from '../../base/run-in-lanes.ts';
+import { runInLanes } from '../../runtime/run-in-lanes.ts';
 import { listAll } from '../client.ts';
 import type { PlannedDisk } from '../plan/restore-plan.ts';
 import type { RestoreJob } from '../restore-job.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { runInLanes } from '../../../base/run-in-lanes.ts';
+import { runInLanes } from '../../../runtime/run-in-lanes.ts';
 import type { ByteRange, Chunks } from '../../backup-store.ts';
 import { PackCache } from '../pack-cache.ts';
 import type { RepositoryFile, RepositoryFiles } from '../repository-files.ts';

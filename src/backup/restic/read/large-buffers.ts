@@ -15,6 +15,7 @@ export function takeOver(output: Buffer, chunkBytes: number): Buffer {
 
 /** Small buffers share a pool. */
 function findOwnMemory({ buffer }: Buffer, sizeBytes: number): ArrayBuffer | undefined {
-  const isOwn = buffer instanceof ArrayBuffer && buffer.byteLength === sizeBytes && sizeBytes > Buffer.poolSize;
+  const isOwn =
+    buffer instanceof ArrayBuffer && buffer.byteLength === sizeBytes && sizeBytes > Buffer.poolSize;
   return isOwn ? buffer : undefined;
 }
