@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import { RE2JS } from 're2js';
-import { isJsonObject, ownProperty } from '../../base/json-object.ts';
+import { parseJson } from '../../base/json-object.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { readFilterField } from './read-filter-field.ts';
 
 type Test = (view: object, budget: Budget) => boolean;
 
@@ -17,11 +19,18 @@ const maxExpandedChars = 100_000;
  */
 const maxSteps = 5_000_000;
 
-/** Parses LXD's `?filter=`, such as `status eq Running and not config.user.role eq db`. Clauses combine from left to right. */
+/**
+ * Parses LXD's `?filter=`, such as `status eq Running and not config.user.role eq db`. Clauses combine from left to right.
+ * As in Incus, a value may be a list, such as `running,stopped`. The test throws for a field that the object cannot have.
+ */
 export function parseFilter(text: string): (view: object) => boolean {
   if (text.length > maxFilterChars)
     throw new UsageError(`Invalid filter: it is longer than ${maxFilterChars} characters`);
-  const words = [...text.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  const words = [...text.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => {
+    if (quoted === undefined && word.startsWith('"'))
+      throw new UsageError('Invalid filter: a quote is not closed');
+    return quoted ?? word;
+  });
   if (words.reduce((sum, word) => sum + measureExpansion(word), 0) > maxExpandedChars)
     throw new UsageError(
       `Invalid filter: its repetitions expand to more than ${maxExpandedChars} characters`,
@@ -35,10 +44,11 @@ export function parseFilter(text: string): (view: object) => boolean {
   }
   return (view) => {
     const budget = { steps: maxSteps };
-    return clauses.reduce(
-      (result, [isOr, test]) => (isOr ? result || test(view, budget) : result && test(view, budget)),
-      true,
-    );
+    // Every clause is tested, so that a wrong one is an error even if an earlier one has decided the result.
+    return clauses.reduce((result, [isOr, test]) => {
+      const passes = test(view, budget);
+      return isOr ? result || passes : result && passes;
+    }, true);
   };
 }
 
@@ -63,7 +73,29 @@ function parseClause(words: string[]): Test {
   if ((operator !== 'eq' && operator !== 'ne') || value === undefined)
     throw new UsageError('Invalid filter: a clause is "FIELD eq VALUE" or "FIELD ne VALUE"');
   const matches = compile(value);
-  return (view, budget) => matches(readField(view, field), budget) === ((operator === 'eq') !== isNegated);
+  const alternatives = new Set(value.toLowerCase().split(','));
+  return (view, budget) => {
+    const found = readFilterField(view, field);
+    const text = String(found);
+    const isEqual =
+      compareTyped(found, field, value) ?? (alternatives.has(text.toLowerCase()) || matches(text, budget));
+    return isEqual === ((operator === 'eq') !== isNegated);
+  };
+}
+
+/** Returns undefined for a field that is compared as text. Throws if the value cannot be one of the field's type. */
+function compareTyped(found: unknown, field: string, value: string): boolean | undefined {
+  const refuse = (expected: string) =>
+    new UsageError(`Invalid filter: the value of "${field}" must be ${expected}`);
+  if (Array.isArray(found)) {
+    const wanted = parseJson(value);
+    if (!Array.isArray(wanted)) throw refuse('the whole list, such as ["a","b"]');
+    return isDeepStrictEqual(found, wanted);
+  }
+  if (typeof found === 'number' && !/\d/.test(value)) throw refuse('a number');
+  if (typeof found !== 'boolean') return undefined;
+  if (!/^([01ft]|false|true)$/i.test(value)) throw refuse('true or false');
+  return found === /^[1t]/i.test(value);
 }
 
 /** A value is a case-insensitive regular expression. Without anchors it must match the whole field. */
@@ -78,13 +110,4 @@ function compile(value: string): (text: string, budget: Budget) => boolean {
   } catch {
     return (text) => text.toLowerCase() === value.toLowerCase();
   }
-}
-
-/** Tries the whole path as a key first, because the keys of `config` contain dots. */
-function readField(view: unknown, field: string): string {
-  if (!isJsonObject(view)) return '';
-  const whole = ownProperty(view, field);
-  if (['string', 'number', 'boolean'].includes(typeof whole)) return String(whole);
-  const dot = field.indexOf('.');
-  return dot < 0 ? '' : readField(ownProperty(view, field.slice(0, dot)), field.slice(dot + 1));
 }

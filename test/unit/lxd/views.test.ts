@@ -50,7 +50,22 @@ describe('lxd/views/config-view', () => {
 });
 
 describe('lxd/views/parse-filter', () => {
-  const view = { name: 'web-1', status: 'Running', config: { 'user.role': 'a b' } };
+  const view = {
+    name: 'web-1',
+    status: 'Running',
+    status_code: 103,
+    ephemeral: false,
+    profiles: ['default'],
+    state: null,
+    config: {
+      'user.role': 'a b',
+      'limits.cpu': '2',
+      'linux.cpu': '3',
+      'l.memory': '1',
+      'limits.memory': '2',
+    },
+    devices: { eth0: { 'ipv4.address': '10.0.0.2' } },
+  };
   const filters = [
     ['', true],
     ['name eq web', false],
@@ -58,14 +73,40 @@ describe('lxd/views/parse-filter', () => {
     ['status eq running and config.user.role eq "a b"', true],
     ['not status eq Running or name ne web-1', false],
     ['name eq [', false],
+    ['status eq stopped,running', true],
+    ['status eq stopped,frozen', false],
+    ['status ne stopped,running', false],
+    ['config.u.role eq "a b"', true],
+    ['config.user.r eq "a b"', false],
+    ['config.li.cpu eq 2', true],
+    ['config.l.memory eq 1', true],
+    ['devices.eth0.i.address eq 10.0.0.2', true],
+    ['devices.eth1.name eq eth1', false],
+    ['ephemeral eq 0 and status_code eq 103', true],
+    ['profiles eq ["default"]', true],
+    ['profiles eq []', false],
+    ['state.status eq Running', false],
+    ['update_source.protocol ne simplestreams', true],
   ] as const;
   for (const [filter, wanted] of filters)
     it(`"${filter}" is ${wanted}`, () => assert.equal(parseFilter(filter)(view), wanted));
 
   it('refuses an invalid filter expression', () => {
-    for (const text of ['name', 'name is web', 'name eq a name eq b', 'name eq a and'])
+    for (const text of ['name', 'name is web', 'name eq a name eq b', 'name eq a and', 'name eq "a'])
       assert.throws(() => parseFilter(text), /Invalid filter/);
   });
+
+  for (const [filter, message] of [
+    ['statsu eq Running', /unknown field "statsu"; did you mean/],
+    ['name eq other and name.first eq a', /unknown field "name.first"/],
+    ['config eq a', /not a single value/],
+    ['devices.eth0 eq a', /not a single value/],
+    ['profiles eq default', /whole list/],
+    ['ephemeral eq yes', /true or false/],
+    ['status_code eq running', /a number/],
+  ] as const)
+    it(`refuses "${filter}" instead of matching nothing`, () =>
+      assert.throws(() => parseFilter(filter)(view), message));
 });
 
 describe('lxd/views/instance-view', () => {
