@@ -39,7 +39,7 @@ export async function printComposeAsManifests(
       ? readBytes(createReadStream(absolute), absolute).catch(() => undefined)
       : undefined;
   };
-  const { objects, notes } = await translateCompose(parseDocument(await readTextFile(file), file), {
+  const { objects, notes, defaults } = await translateCompose(parseDocument(await readTextFile(file), file), {
     ...place,
     variables: process.env,
     readEnvFile,
@@ -56,7 +56,7 @@ export async function printComposeAsManifests(
       .flatMap(listReplicas),
   ];
   const missingPaths = listHostPaths(created).filter((path) => !existsSync(path));
-  for (const line of [...notes, ...describeHostNeeds(created, missingPaths)])
+  for (const line of [...notes, ...defaults, ...describeHostNeeds(created, missingPaths)])
     console.error(sanitizeLine(line));
   if (objects.some(({ kind }) => kind === secrets.kind))
     console.error(

@@ -53,7 +53,10 @@ function publish({ address, published, target, protocol }: Port, { spec, note }:
   if (device === undefined) note(`${quote(text)} is ignored; write ${publishFlagSyntax}`);
   else if (count < 1 || count > maxRangePorts || ![1, count].includes(countPorts(target)))
     note(`${quote(text)} is ignored; both ranges must have the same length, of up to ${maxRangePorts} ports`);
-  else (spec.devices ??= {})[device[0]] = device[1];
+  else {
+    (spec.devices ??= {})[device[0]] = device[1];
+    if (count > countPorts(target)) note(`${quote(text)} publishes every port of the range, not only one`);
+  }
 }
 
 function countPorts(range: string): number {

@@ -22,7 +22,7 @@ export function readRestart(setting: Setting): void {
   const policy = toRestartPolicy(text);
   if (policy === undefined) note(`${quote(text)} is not valid`);
   else if (policy === 'Never' && isOneShot === true)
-    note('it is restarted until it succeeds, because it does not wait for its dependencies');
+    note('it is restarted until it succeeds, because another service waits for that');
   else if (policy !== 'Always') setByPath(spec, ['boot', 'restartPolicy'], policy);
   else delete spec.boot?.restartPolicy;
   if (policy === 'OnFailure' && text !== 'on-failure')

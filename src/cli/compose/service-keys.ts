@@ -1,4 +1,5 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
+import { valueAt } from '../../base/json-object.ts';
 import { MapFieldReader } from '../../documents/fields.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
 import { reportSkippedDevice } from './device-nodes.ts';
@@ -23,14 +24,11 @@ import {
 import { splitCommand } from './split-command.ts';
 import type { Scope } from './substitute.ts';
 import { readSeconds, readSizeMib } from './units.ts';
-import { nameInstance } from './read-names.ts';
 
 export const buildUnsupportedMessage =
   'Muster does not build images: push the image to a registry, and set "image"';
 export const singleNetworkMessage =
   'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
-
-const maxDependencies = 16;
 
 /** The rule for a key that the caller reads itself, because it involves files or other services. */
 const elsewhere: Rule = () => undefined;
@@ -56,8 +54,13 @@ function field(path: string, read: (text: string) => unknown, isDefault = /^$/):
     const text = readText(setting);
     if (isDefault.test(text)) return;
     const value = read(text);
-    if (value === undefined) setting.note(`${quote(text)} is not valid`);
-    else setByPath(setting.spec, path.split('.'), value);
+    if (value === undefined) {
+      setting.note(`${quote(text)} is not valid`);
+      return;
+    }
+    if ((valueAt(setting.spec, path.split('.')) ?? value) !== value)
+      setting.note('differs from the same limit outside deploy, and takes precedence');
+    setByPath(setting.spec, path.split('.'), value);
   };
 }
 
@@ -76,9 +79,8 @@ const processes = field(
   (text) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : undefined),
   unlimited,
 );
-const alwaysRestarted = 'the instance is restarted whenever it exits, unless you set spec.boot.restartPolicy';
 const probeTiming = differs(
-  'is not supported; the check runs each second until it succeeds, and then twice a minute',
+  'is not supported; the check may take 10 seconds, and runs each second until it succeeds, and then twice a minute',
 );
 
 /** The rules by key path below a service, in the order in which they are applied. */
@@ -90,6 +92,7 @@ const rules: ReadonlyMap<string, Rule> = new Map([
     'environment',
     'container_name',
     'links',
+    'depends_on',
     'deploy.replicas',
     'scale',
   ].map((key) => [key, elsewhere] as const),
@@ -132,7 +135,6 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['tty', ifTrue(satisfied)],
   ['stdin_open', ifTrue(satisfied)],
   ['build', differs('is ignored: Muster does not build images, and pulls "image" from its registry')],
-  ['depends_on', readDependencies],
   ['networks', readNetworks],
   ['network_mode', differs('is not supported; the instance has its own address', /^(|bridge|default)$/)],
   ['privileged', ifTrue(differs('is not supported; the container runs in a user namespace'))],
@@ -160,6 +162,10 @@ export function translateService(
     rule({ node, path, project, spec, isOneShot, note: (text) => note(path, text) });
   }
   for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
+  // Dependents start once an instance serves or has exited with 0. This probe leaves only the latter.
+  if (isOneShot) spec.readiness = { command: ['false'] };
+  else if (spec.readiness !== undefined && !['0', 'root', undefined].includes(spec.application?.user))
+    note(service.pathOf('healthcheck.test'), "runs as root, not as the service's user");
   return spec;
 }
 
@@ -247,21 +253,6 @@ function readDevices(setting: Setting): void {
       : readText(item).split(':');
     reportSkippedDevice(source, target, setting);
   }
-}
-
-function readDependencies(setting: Setting): void {
-  const { node, path, note, project, spec } = setting;
-  const services = node.kind === 'mapping' ? new MapFieldReader(node, path) : undefined;
-  const names = (services?.names() ?? listTexts(setting)).filter((name) => {
-    const options = services?.map(name);
-    if (options?.flag('restart') === true) note(`this service is not restarted with ${name}`);
-    if (options?.text('condition') === 'service_completed_successfully' && !project.oneShots.has(name))
-      note(`${name} is expected to run once, but ${alwaysRestarted}`);
-    return options?.flag('required') !== false;
-  });
-  if (names.length > maxDependencies) note(`only the first ${maxDependencies} are waited for`);
-  if (names.length > 0)
-    setByPath(spec, ['boot', 'after'], [...new Set(names.map(nameInstance))].slice(0, maxDependencies));
 }
 
 function readNetworks({ node, path, note }: Setting): void {

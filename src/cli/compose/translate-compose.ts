@@ -20,11 +20,13 @@ import { MapFieldReader } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
 import { toName } from '../instance/shared/docker-flags.ts';
 import { rejectUnknownKeys, refuseVersion1 } from './check-keys.ts';
+import { describeDifferentDefaults } from './describe-defaults.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
 import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
 import { createTranslationNotes } from './notes.ts';
 import { parseEnvFile } from './parse-env-file.ts';
+import { readDependencies } from './read-dependencies.ts';
 import { readEnvironment, type Environment, type ReadEnvFile } from './read-environment.ts';
 import { listOneShots, readReplicas } from './read-lifecycle.ts';
 import { findLocalMount } from './read-mounts.ts';
@@ -52,6 +54,8 @@ export interface ComposeTranslation {
   readonly objects: readonly ComposedObject[];
   /** Each note starts with the keys that it concerns. */
   readonly notes: readonly string[];
+  /** The differences that no key causes. */
+  readonly defaults: readonly string[];
 }
 
 interface Translation {
@@ -95,9 +99,17 @@ export async function translateCompose(
     addObjects(objects, buildVolume(volume, volumes.map(volume), translation), volumes, volume);
   for (const service of services.names())
     addObjects(objects, await buildService(service, services.map(service), translation), services, service);
+  const created = services.names().filter((service) => isCreated(service, translation));
+  const newVolumes = volumes
+    .names()
+    .filter((volume) => objects.has(`${storageVolumes.kind} ${toName(volume)}`));
   return {
     objects: [...objects.values()].map((object) => putInNamespace(object, options)),
     notes: notes.list(),
+    defaults: describeDifferentDefaults(new Map(created.map((service) => [service, services.map(service)])), {
+      oneShots: translation.project.oneShots,
+      newVolumes,
+    }),
   };
 }
 
@@ -270,7 +282,12 @@ async function buildSpec(
 ): Promise<{ readonly spec: InstanceSpec; readonly created: readonly Secret[] }> {
   const { project, scope, options, linkAliases } = translation;
   const spec = translateService(service, project, scope, project.oneShots.has(name));
-  dropSkippedDependencies(service, spec, translation);
+  const after = readDependencies(name, service, {
+    project,
+    note: scope.note,
+    isCreated: (other) => isCreated(other, translation),
+  });
+  if (after.length > 0) spec.boot = { ...spec.boot, after };
   const variables = await readEnvironment(service, scope, options.readEnvFile);
   const created = await addSecrets(name, service, { spec, ofFiles: variables.ofFiles }, translation);
   const config = { ...variables.config, ...spec.config };
@@ -296,24 +313,11 @@ async function buildSpec(
   return { spec: { ...spec, ...optional }, created };
 }
 
-/** An instance would wait forever for a service that does not become an object. */
-function dropSkippedDependencies(
-  service: MapFieldReader,
-  { boot }: InstanceSpec,
-  { project, scope }: Translation,
-): void {
-  if (boot?.after === undefined) return;
+/** Whether the service becomes an object. */
+function isCreated(name: string, { project, scope }: Translation): boolean {
   const services = project.fields.map('services');
   const quiet = { ...scope, note: () => undefined };
-  boot.after = boot.after.filter((wanted) => {
-    const name = services.names().find((one) => nameInstance(one) === wanted);
-    if (name !== undefined && explainSkipping(services.map(name), quiet) === undefined) return true;
-    scope.note(
-      service.pathOf('depends_on'),
-      `${wanted} is skipped or missing, so this service does not wait for it`,
-    );
-    return false;
-  });
+  return services.hasKey(name) && explainSkipping(services.map(name), quiet) === undefined;
 }
 
 /** Returns the Secrets for `secrets` and `env_file`, and references them in the spec. */
