@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { lstat, stat } from 'node:fs/promises';
+import { lstat, readdir, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { Readable } from 'node:stream';
@@ -113,11 +113,9 @@ async function pushTree(
   flags: FileFlags,
 ): Promise<void> {
   if (flags.recursive !== true) throw new UsageError(`${source} is a directory; pass --recursive to push it`);
-  const full = path.resolve(source);
-  // With a trailing "/.", tar follows a symlink that is named as the source, but no symlink below it.
-  const top = path.basename(full) + ((await isLocalDirectory(full)) ? '/.' : '');
-  const tar = startTar(['--create', `--directory=${path.dirname(full)}`, '--', top]);
-  tar.stdin.end();
+  const { directory, names } = await selectPushedNames(source);
+  const tar = startTar(['--create', `--directory=${directory}`, '--null', '--files-from=-']);
+  tar.stdin.end(Buffer.concat(names.flatMap((name) => [name, Buffer.of(0)])));
   const { uid: user, gid: group = user, mode } = flags;
   const query = {
     archive: 'true',
@@ -132,6 +130,18 @@ async function pushTree(
     throw error;
   }
   await tar.ended;
+}
+
+/** As with `lxc`, "." and ".." stand for their contents. The destination then keeps its own mode and owner. */
+async function selectPushedNames(
+  source: string,
+): Promise<{ readonly directory: string; readonly names: readonly Buffer[] }> {
+  const full = path.resolve(source);
+  if (['.', '..'].includes(path.basename(path.normalize(source))))
+    return { directory: full, names: await readdir(full, 'buffer') };
+  // With a trailing "/.", tar follows a symlink that is named as the source, but no symlink below it.
+  const top = path.basename(full) + ((await isLocalDirectory(full)) ? '/.' : '');
+  return { directory: path.dirname(full), names: [Buffer.from(top)] };
 }
 
 export async function pullFiles(
