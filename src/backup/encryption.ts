@@ -17,13 +17,15 @@ export async function createKeyText(): Promise<string> {
 
 /** Returns each key of a file, and throws if it has none. */
 export function parseKeys(text: string, what: string): Promise<readonly BackupKey[]> {
-  return Promise.all((text.match(/^AGE-SECRET-KEY-\S+/gm) ?? ['']).map((line) => parseKey(line, what)));
+  return Promise.all(
+    (text.match(/(?<=^[ \t]*)AGE-SECRET-KEY-\S+/gm) ?? ['']).map((line) => parseKey(line, what)),
+  );
 }
 
 /** Returns the first key. `what` completes "… holds no key". */
 export async function parseKey(text: string, what: string): Promise<BackupKey> {
   const { Decrypter, Encrypter, identityToRecipient } = await load();
-  const identity = /^AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
+  const identity = /(?<=^[ \t]*)AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
   // The cause is dropped, because the library's error quotes the text that it cannot parse.
   const recipient = await identityToRecipient(identity).catch(() => {
     throw new Error(`${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it`);
