@@ -201,10 +201,10 @@ function isUnplaceable({ status }: Instance): boolean {
   return status?.placement !== undefined && status.member === undefined;
 }
 
-/** Describes the changes that take effect only at the instance's next start. */
+/** Describes the changes that take effect only after a restart or a rebuild. */
 export function findRestartReason({ status }: Instance): string | undefined {
-  const prepared = findCondition(status, 'Prepared');
-  return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
+  const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
+  return ['CloudInitChanged', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */

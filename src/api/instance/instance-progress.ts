@@ -100,10 +100,10 @@ export function evaluateChangeProgress(instance: Instance): Progress {
   return lacks === undefined ? progress : { kind: 'done', lacks };
 }
 
-/** Returns the message about a change that needs a restart or a move. */
+/** Returns the message about a change that needs a restart, a move or a rebuild. */
 export function findDeferredChangeMessage({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
-  return ['MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
+  return ['CloudInitChanged', 'MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
 /**

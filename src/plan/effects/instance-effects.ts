@@ -8,7 +8,7 @@ import { keyOf } from '../../api/resource.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { RuntimeSpec } from '../../hostagent/instance/driver.ts';
 import { buildSpec, shouldBeRunning, withLifecycle } from '../../hostagent/instance/plan-with-restarts.ts';
-import { findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
+import { describePendingChanges, findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
 import { decideLifecycle } from '../../hostagent/instance/start/decide-lifecycle.ts';
 import { describeChangedFields } from '../describe-change.ts';
 import { compareDiskRequests } from './disk-effects.ts';
@@ -128,9 +128,10 @@ function findPoolMove(before: HostInstanceView, after: HostInstanceView): Effect
 }
 
 function findPendingRestart(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
-  const { atNextStart = [] } = compareSpecs(before, after) ?? {};
-  if (atNextStart.length === 0) return undefined;
-  return { type: 'NeedsRestart', message: `takes effect at the next start: ${atNextStart.join(', ')}` };
+  const { atNextStart = [], atFirstBoot = [] } = compareSpecs(before, after) ?? {};
+  const message = describePendingChanges({ atNextStart, atFirstBoot });
+  if (message === undefined) return undefined;
+  return { type: atNextStart.length === 0 ? 'Change' : 'NeedsRestart', message };
 }
 
 function compareSpecs(

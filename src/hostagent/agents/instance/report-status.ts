@@ -30,7 +30,7 @@ import {
   type PlanDeps,
 } from '../../instance/plan-with-restarts.ts';
 import type { InstanceResolution } from '../../instance/spec/resolve-instance.ts';
-import { findChanges } from '../../instance/spec/spec-changes.ts';
+import { describePendingChanges, findChanges } from '../../instance/spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from '../../instance/status/commit-report.ts';
 import { missingAddresses, readNics } from '../../instance/status/connectivity.ts';
 import { buildRestoreRebuildStatus } from '../../instance/status/build-restore-rebuild-status.ts';
@@ -251,11 +251,13 @@ function describeStaleInputs({ inputs, observed }: InstanceReconcileState): Cond
   };
 }
 
-/** Reports the changes that take effect only at the next start. */
+/** Reports the changes that the running instance does not have. */
 function describeWaiting({ runsWith, spec, state }: InstanceObservation): ConditionText | undefined {
-  const changes = state === 'Running' && runsWith && spec ? findChanges(runsWith, spec).atNextStart : [];
-  if (changes.length === 0) return undefined;
-  const message = `takes effect at the next start: ${changes.join(', ')}`;
+  if (state !== 'Running' || runsWith === undefined || spec === undefined) return undefined;
+  const changes = findChanges(runsWith, spec);
+  const message = describePendingChanges(changes);
+  if (message === undefined) return undefined;
+  if (changes.atNextStart.length === 0) return { status: 'True', reason: 'CloudInitChanged', message };
   return { status: 'True', reason: 'RestartNeeded', message };
 }
 

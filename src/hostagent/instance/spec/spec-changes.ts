@@ -5,8 +5,11 @@ import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { normalizePath } from '../../../api/instance/device-paths.ts';
 
-/** When a change affects a running instance. `never`: the field does not affect how the instance runs. */
-type Effect = 'atNextStart' | 'atOnce' | 'never';
+/**
+ * When a change affects a running instance. `atFirstBoot`: the next start provides it, but cloud-init reads it only under a new
+ * instance ID. `never`: the field does not affect how the instance runs.
+ */
+type Effect = 'atFirstBoot' | 'atNextStart' | 'atOnce' | 'never';
 
 const effects = {
   name: 'never',
@@ -18,7 +21,7 @@ const effects = {
   env: 'atNextStart',
   envFrom: 'atNextStart',
   fileDirectories: 'atNextStart',
-  seedInputs: 'atNextStart',
+  seedInputs: 'atFirstBoot',
   limits: 'atOnce',
   devices: 'atOnce',
   keepsMemory: 'never',
@@ -28,7 +31,7 @@ const effects = {
   isPrivileged: 'atNextStart',
   idCount: 'atNextStart',
   cpuModel: 'atNextStart',
-  cloudInit: 'atNextStart',
+  cloudInit: 'atFirstBoot',
   application: 'atNextStart',
   kernelModules: 'atNextStart',
   sysctl: 'atNextStart',
@@ -67,6 +70,8 @@ export interface SpecChanges {
   readonly plugged: readonly DeviceSpec[];
   /** The names of the pending fields, for messages. */
   readonly atNextStart: readonly string[];
+  /** The names of the changed fields that a restart does not apply. */
+  readonly atFirstBoot: readonly string[];
 }
 
 /** Compares the effective spec with the defined one. A device with any change is unplugged and plugged in again. */
@@ -80,20 +85,45 @@ export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecCh
   const added = without(wanted.devices, runsWith.devices);
   const staying = without(wanted.devices, added);
   const takenPaths = added.map((device) => findTakenPath(device, staying, runsWith));
+  const listChanged = (effect: Effect): readonly string[] =>
+    fields
+      .filter((field) => effects[field] === effect && !isLive(field) && isChanged(field))
+      .map((field) => apiNames[field] ?? field);
+  const seed = listChanged('atFirstBoot');
+  const runsAgain = getsNewCloudInitId(runsWith, wanted);
   return {
     hasOtherLimits: isChanged('limits'),
     unplugged: without(runsWith.devices, wanted.devices).filter(
       (device) => !staysPlugged(device, wanted.devices),
     ),
     plugged: added.filter((_device, index) => takenPaths[index] === undefined),
-    atNextStart: fields
-      .filter((field) => effects[field] === 'atNextStart' && !isLive(field) && isChanged(field))
-      .map((field) => apiNames[field] ?? field)
-      .concat(
-        waiting,
-        takenPaths.flatMap((path) => (path === undefined ? [] : `the second mount at ${path}`)),
-      ),
+    atNextStart: listChanged('atNextStart').concat(
+      runsAgain ? seed : [],
+      waiting,
+      takenPaths.flatMap((path) => (path === undefined ? [] : `the second mount at ${path}`)),
+    ),
+    atFirstBoot: runsAgain ? [] : seed,
   };
+}
+
+/** A container gets another ID with its first `cloudInit`. A VM always has a seed, whose ID is its UID by default. */
+function getsNewCloudInitId(runsWith: RuntimeSpec, wanted: RuntimeSpec): boolean {
+  const findId = ({ cloudInit, machine, uid }: RuntimeSpec): string | undefined =>
+    cloudInit?.['meta-data']?.split('\n')[0] ?? (machine && `instance-id: ${uid}`);
+  return findId(wanted) !== undefined && findId(wanted) !== findId(runsWith);
+}
+
+/** Returns undefined if no change waits. */
+export function describePendingChanges({
+  atNextStart,
+  atFirstBoot,
+}: Pick<SpecChanges, 'atFirstBoot' | 'atNextStart'>): string | undefined {
+  const parts = [
+    atNextStart.length > 0 && `takes effect at the next start: ${atNextStart.join(', ')}`,
+    atFirstBoot.length > 0 &&
+      `a restart does not apply ${atFirstBoot.join(', ')}, because cloud-init runs only once: rebuild the instance, or run "cloud-init clean" in it before a restart`,
+  ];
+  return parts.filter((part) => part !== false).join('; ') || undefined;
 }
 
 /** A disk that has grown, or a NIC with a new MTU, is updated without an unplug, because the guest is using it. */

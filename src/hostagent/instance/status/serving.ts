@@ -40,14 +40,18 @@ export function findRestartForNetwork(
   const hasLasted =
     before?.reason === cutOffReason && nowMs - Date.parse(before.lastTransitionTime) >= stalledAfterMs;
   const message =
-    hasLasted && facts.prepared.reason === 'Prepared' ? findLostNetwork(stored, facts) : undefined;
+    hasLasted && needsNoRestart(facts.prepared.reason) ? findLostNetwork(stored, facts) : undefined;
   return message === undefined ? undefined : { status: 'True', reason: 'RestartNeeded', message };
 }
 
 /** Returns the delay until `findRestartForNetwork` is due. No event wakes the instance then. */
 export function networkRestartRecheckMs(status: Instance['status']): number | undefined {
   const isCutOff = findCondition(status, servingCondition)?.reason === cutOffReason;
-  return isCutOff && findCondition(status, 'Prepared')?.reason === 'Prepared' ? stalledAfterMs : undefined;
+  return isCutOff && needsNoRestart(findCondition(status, 'Prepared')?.reason) ? stalledAfterMs : undefined;
+}
+
+function needsNoRestart(reason: string | undefined): boolean {
+  return reason === 'Prepared' || reason === 'CloudInitChanged';
 }
 
 /** Returns why an instance that has served during this run is no longer reachable. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readSpec } from '../../../../src/hostagent/instance/lxc/lxc-state.ts';
 import type { RuntimeSpec } from '../../../../src/hostagent/instance/driver.ts';
-import { findChanges } from '../../../../src/hostagent/instance/spec/spec-changes.ts';
+import { buildCloudSeed } from '../../../../src/hostagent/instance/backend/build-cloud-seed.ts';
+import { describePendingChanges, findChanges } from '../../../../src/hostagent/instance/spec/spec-changes.ts';
 
 const nic = { name: 'eth0', bridge: 'muster0', hwaddr: '00:16:3e:01:02:03', mtu: 1_500 };
 const spec: RuntimeSpec = {
@@ -15,7 +16,7 @@ const spec: RuntimeSpec = {
   devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic }],
 };
 const narrow = [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] as const;
-const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart: [] };
+const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart: [], atFirstBoot: [] };
 
 describe('hostagent/instance/spec/spec-changes', () => {
   const cases: readonly {
@@ -51,6 +52,30 @@ describe('hostagent/instance/spec/spec-changes', () => {
     const machine: RuntimeSpec = { ...spec, machine: { hasSecureBoot: false } };
     const changes = findChanges(machine, { ...machine, devices: narrow });
     assert.deepEqual(changes, { ...nothing, atNextStart: ['the MTU'] });
+  });
+
+  describe("cloud-init's data", () => {
+    const seed = (userData: string, annotations = {}) => ({
+      cloudInit: buildCloudSeed({ name: 'web', uid: spec.uid, annotations }, { userData }),
+    });
+    const vm = { machine: { hasSecureBoot: false } };
+    const keys = { seedInputs: { sshAuthorizedKeys: ['key'] } };
+    for (const [name, before, after, isApplied] of [
+      ['changed user data', seed('a'), seed('b'), false],
+      ['removed user data', seed('a'), {}, false],
+      ['new SSH keys', seed('a'), { ...seed('a'), ...keys }, false],
+      ["a container's first user data", {}, seed('a'), true],
+      ["a VM's first user data", vm, { ...vm, ...seed('a') }, false],
+      ['another instance ID', seed('a'), seed('b', { 'muster.dev/cloud-init-id': 'old' }), true],
+    ] as const)
+      it(`${isApplied ? 'promises' : 'does not promise'} that a restart applies ${name}`, () => {
+        const changes = findChanges({ ...spec, ...before }, { ...spec, ...after });
+        assert.equal(changes.atNextStart.length, Number(isApplied));
+        assert.match(
+          describePendingChanges(changes) ?? '',
+          isApplied ? /^takes effect/ : /^a restart does not/,
+        );
+      });
   });
 
   it('finds no change after an upgrade from a release with another record format', () => {
