@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { musterProgram } from '../../scripts/lab/musterd-program.ts';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../scripts/lab/spec.ts';
+import { findCondition } from '../../src/api/conditions.ts';
 import { images, instances } from '../../src/api/generated/resources.ts';
+import { patchSpec } from '../../src/lxd/translate-config.ts';
 import { useBrowser } from '../support/browser/use-browser.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
+import { compose } from '../support/compose.ts';
 import { eventually } from '../support/eventually.ts';
 import { runLine } from '../support/lxc/run-lines.ts';
 import { startImageServer } from '../support/servers/image-server.ts';
@@ -195,6 +199,78 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
       assert.match(await runLine(side, line), /^exit 0/, line);
     assert.equal(await runLine(side, 'lxc list classic -c nsL -f csv'), 'exit 0\nclassic,RUNNING,n2');
     assert.equal(await runLine(side, 'lxc exec classic -- cat /root/note'), 'exit 0\nkept');
+  });
+
+  it('exports a published image as one tarball, and refuses a file that has only metadata', async () => {
+    const side = describeLxc();
+    const assertHasData = await launchWithData('nightly', 'fast');
+    await inside('nightly', 'ln /root/data /root/twin; ln -s ./data /root/link');
+    for (const line of [
+      'lxc snapshot nightly night && lxc publish -q nightly/night --alias night',
+      'mkdir out && lxc image export -q night out/night && lxc image delete night',
+      'lxc image import -q out/night.tar.gz --alias back && lxc launch -q back morning',
+    ])
+      assert.match(await runLine(side, line), /^exit 0/, line);
+    assert.equal(await runLine(side, 'ls out'), 'exit 0\nnight.tar.gz');
+    await assertHasData('morning');
+    assert.equal(await inside('morning', 'stat -c %h /root/twin; readlink /root/link'), '2\n./data');
+    assert.match(
+      await runLine(
+        side,
+        'tar xf out/night.tar.gz metadata.yaml; tar cf half metadata.yaml; lxc image import half',
+      ),
+      /^exit 1\n[^]*only an image's metadata/,
+    );
+  });
+
+  it('pushes the contents of "." into a directory, which keeps its mode', async () => {
+    await muster('launch busybox pushed');
+    await inside('pushed', 'mkdir -m 711 /www; echo old >/www/index.html');
+    const site = path.join(cluster().directory, 'site');
+    await mkdir(site);
+    await writeFile(path.join(site, 'index.html'), 'new\n');
+    await writeFile(path.join(site, '-dash'), '');
+    const push = [...musterProgram(), 'file', 'push', '-r', '.', 'pushed/www/'];
+    await runCommand('env', ['-C', site, ...push], { env: cluster().kubectlEnv });
+    assert.equal(
+      await inside('pushed', 'cd /www; stat -c %a .; ls; cat index.html'),
+      '711\n-dash\nindex.html\nnew',
+    );
+  });
+
+  it('promises that a restart applies new user data only if cloud-init gets another instance ID', async () => {
+    const readId = () => inside('seeded', 'grep instance-id /var/lib/cloud/seed/nocloud-net/meta-data');
+    const readReason = async () =>
+      findCondition((await cluster().get(instances, 'seeded')).status, 'Prepared')?.reason;
+    await muster('launch busybox seeded');
+    await muster('config set seeded cloud-init.user-data=one');
+    assert.equal(await readReason(), 'RestartNeeded');
+    await muster('restart seeded --force');
+    const id = await readId();
+    await muster('config set seeded cloud-init.user-data=two');
+    assert.equal(await readReason(), 'CloudInitChanged');
+    await muster('restart seeded --force');
+    assert.deepEqual([await readId(), await readReason()], [id, 'Prepared']);
+  });
+
+  it('starts a Compose service only after the job that it waits for has exited', async () => {
+    const { objects } = await compose(`
+services:
+  job: { image: x, entrypoint: [sh, -c, 'until [ -e /done ]; do sleep 0.1; done'] }
+  later: { image: x, depends_on: { job: { condition: service_completed_successfully } } }`);
+    const items = objects.flatMap((one) =>
+      one.kind === 'Instance' ? patchSpec(one, { spec: { image: 'busybox' } }) : [],
+    );
+    await cluster().kubectl(['apply', '-f', '-'], { input: JSON.stringify(buildList(items)) });
+    const readReason = async (name: string) =>
+      findCondition((await cluster().get(instances, name)).status, 'Ready')?.reason;
+    await eventually('a job that runs, and a service that waits', 60_000, async () => {
+      const { status } = await cluster().get(instances, 'job');
+      assert.deepEqual([status?.state, findCondition(status, 'Serving')?.status], ['Running', 'False']);
+      assert.equal(await readReason('later'), 'WaitingForDependency');
+    });
+    await muster('exec job -- touch /done');
+    await waitUntilReady(cluster(), ['later']);
   });
 
   it('copies a container and its snapshot to another remote with lxc', async () => {

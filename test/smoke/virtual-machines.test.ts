@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
+import { runCommand } from '../../scripts/lab/run-command.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { assertAnswers } from '../support/workloads/instances.ts';
@@ -42,5 +44,15 @@ describe('smoke: a VM on two members', function () {
     await muster('restore vm moment');
     await untilReady();
     assert.deepEqual([await sh('cat /run/word'), await readDisk()], ['before', sum]);
+  });
+
+  it('publishes it as one tarball in the form of LXD, and creates a VM from that', async () => {
+    const file = path.join(cluster().directory, 'golden.tar');
+    await muster('publish vm --alias golden');
+    await muster(`image export golden ${file}`);
+    assert.equal(await runCommand('tar', ['-tf', file]), 'metadata.yaml\nrootfs.img\nuefi.vars\n');
+    await muster('create golden cast --vm --target n2');
+    const find = `find ${cluster().lab.member(2).dataDirectory} -path '*cast*/rootfs/*' -printf '%f\\n' | sort`;
+    assert.equal(await runCommand('sh', ['-c', find]), 'root.img\nuefi.vars\n');
   });
 });

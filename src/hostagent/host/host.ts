@@ -10,7 +10,8 @@ import { createSessionRunner } from '../exec/session-runner.ts';
 import { removeStaleTempFiles } from '../exec/remove-stale-temp-files.ts';
 import { createHostPathSymlinkGuard, type HostPathSymlinkGuard } from '../shared/host-paths.ts';
 import { createAgentDirectories, type HostAgentPaths } from '../shared/host-agent-paths.ts';
-import { createCompressor, type Compress } from '../instance/disk/compress.ts';
+import { createCompressor } from '../image/compress.ts';
+import { createImageUnifier, type UnifyImage } from '../image/unified/unify-image.ts';
 import { createImageStore, type ImageStore } from '../image/image-store.ts';
 import type { ImageSource } from '../image/import-image.ts';
 import { type HostEncryption, createHostEncryption } from '../system/host-encryption.ts';
@@ -101,8 +102,8 @@ export interface Host {
   readonly guard: LeaseWatchdog;
   readonly imageStore: ImageStore;
   readonly offeredDisks: OfferedDisks;
-  /** Compresses images. Absent where instances are simulated. */
-  readonly compress?: Compress;
+  /** Absent where instances are simulated. */
+  readonly unifyImage?: UnifyImage;
   /** Looks up images in OCI registries. Absent where instances are simulated. */
   readonly findInRegistry?: FindInRegistry;
   /** Replaces the download of an image. Present only on an isolated host. */
@@ -171,7 +172,11 @@ export async function createHost(deps: HostDeps): Promise<Host> {
       readHostSettings(dataDir, lxcfsDirectory, (program, args, timeoutMs) =>
         commands.run({ program, args, timeoutMs }, signal),
       ),
-    compress: createCompressor(sessions),
+    unifyImage: createImageUnifier({
+      commands,
+      compress: createCompressor(sessions),
+      directory: places.images,
+    }),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromDirectory(trees, ...given),

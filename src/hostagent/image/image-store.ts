@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, rm, statfs, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -17,6 +17,7 @@ import type { VolumeImage } from '../storage/driver.ts';
 import { isHostFailure } from './is-host-failure.ts';
 import { checkMetadataBoundary } from './check-metadata-boundary.ts';
 import { detectCompression } from './compression.ts';
+import { draftPrefix, requireSpace } from './image-drafts.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
 import { checkDisk } from '../storage/content/unpack-disk.ts';
 
@@ -79,11 +80,9 @@ type Manifest = Omit<StoredImage, 'file'> & Pick<VolumeImage, 'compression'>;
 /** The metadata assumed for a plain cloud image, which has none. VMs are supported only on x86_64. */
 const ofPlainDisk: ImageMetadata = { architecture: 'x86_64', properties: {} };
 
-const draftPrefix = '.new-';
 const contentFile = 'image';
 const metadataFile = 'metadata';
 const manifestFile = 'manifest.json';
-const keptFreeBytes = 512 * 1024 * 1024;
 const lookAfterBytes = 64 * 1024 * 1024;
 const digestPattern = /^sha256:([0-9a-f]{64})$/;
 
@@ -202,6 +201,11 @@ async function receive(
       metadata === ofPlainDisk
         ? undefined
         : await checkMetadataBoundary(deps.commands, described, metadataBytes !== undefined, signal);
+    if (type === undefined && metadata !== ofPlainDisk && metadataBytes === undefined)
+      throw new HostError(
+        'NotSupported',
+        `reading ${source.description}: it has only an image's metadata; import it together with the file of its root`,
+      );
     const manifest: Manifest = {
       digest,
       sizeBytes,
@@ -266,7 +270,7 @@ async function writeAndDigest(
     async (chunks: AsyncIterable<Buffer>) => {
       for await (const chunk of batchChunks(chunks)) {
         checkSize?.(sizeBytes + chunk.length);
-        if (spaceBytes < chunk.length) spaceBytes = await findFreeSpace(directory);
+        if (spaceBytes < chunk.length) spaceBytes = Math.min(await requireSpace(directory), lookAfterBytes);
         spaceBytes -= chunk.length;
         hash.update(chunk);
         const head = Math.max(0, Math.min(chunk.length, metadataBytes - sizeBytes));
@@ -280,17 +284,4 @@ async function writeAndDigest(
   await metadata?.sync();
   await rest.sync();
   return { digest: `sha256:${hash.digest('hex')}`, sizeBytes };
-}
-
-/**
- * Returns how many bytes may be written before the next check. Space is reserved for the database, which may share the disk.
- */
-async function findFreeSpace(directory: string): Promise<number> {
-  const { bavail, bsize } = await statfs(directory);
-  const leftBytes = bavail * bsize - keptFreeBytes;
-  if (leftBytes > 0) return Math.min(leftBytes, lookAfterBytes);
-  throw new HostError(
-    'NoSpace',
-    `storing an image: less than ${keptFreeBytes} bytes would be left at ${directory}`,
-  );
 }

@@ -15,7 +15,6 @@ import type { ImageTemplateStore } from '../image/template/image-template-store.
 import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../storage/instance-records.ts';
-import { withCompression } from '../instance/disk/compress.ts';
 import type { Jobs } from '../shared/jobs.ts';
 import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
 import { queueOf } from './loop.ts';
@@ -47,9 +46,9 @@ export function createImageLoop(
       web: { clock, listRemotes: () => informers.remotes.list() },
       importDirectory: host.places.imports,
       resolvePath: host.paths?.resolve,
-      publish: (namespace, snapshot, compression) => {
-        const disks = withCompression(ofInstances.disks, host.compress, compression);
-        return publishSnapshot({ ...informers, ...ofInstances, disks }, namespace, snapshot);
+      async publish(namespace, snapshot, compression) {
+        const content = await publishSnapshot({ ...informers, ...ofInstances }, namespace, snapshot);
+        return host.unifyImage?.(content, compression) ?? content;
       },
       takeUpload: uploads.take,
       openPlaceholder: host.openPlaceholder,

@@ -14,6 +14,7 @@ import type { SnapshotRef } from '../storage/driver.ts';
 import { buildMetadataTarball } from '../image/build-metadata-tarball.ts';
 import type { ImageSource } from '../image/import-image.ts';
 import type { ImageTemplateStore } from '../image/template/image-template-store.ts';
+import type { ImageParts } from '../image/unified/unify-image.ts';
 import { withLxdNames } from '../../api/formats/lxd-name.ts';
 
 export interface PublishDeps {
@@ -31,13 +32,13 @@ export interface SnapshotContent extends ImageSource {
   readonly place: SnapshotRef;
 }
 
-/** Creates an image source from a snapshot on this host, as two files: the metadata and the root file system. */
+/** Creates an image source from a snapshot on this host, as two files: the metadata and the root file system. See also `UnifyImage`. */
 export async function publishSnapshot(
   deps: PublishDeps,
   namespace: string,
   name: string,
   idCount?: number,
-): Promise<SnapshotContent> {
+): Promise<SnapshotContent & ImageParts> {
   const snapshot = deps.snapshots.get(formatKey({ namespace, name }));
   if (snapshot?.spec.of.kind === 'StorageVolume') {
     throw new HostError(
@@ -61,7 +62,10 @@ export async function publishSnapshot(
     );
   }
   const { imageDigest, pool } = record.disk;
-  const { digest, properties } = findOrigin(deps, namespace, snapshot) ?? {};
+  const instance = deps.instances.get(formatKey({ namespace, name: snapshot.spec.of.name }));
+  // This assumes that the instance still has the operating system of its Image.
+  const origin = deps.images.get(formatKey({ namespace, name: instance?.spec.image ?? '' }));
+  const { digest, properties } = origin?.status ?? {};
   const { [idCountProperty]: _idCount, ...inherited } = properties ?? {};
   const own = idCount === undefined ? {} : { [idCountProperty]: `${idCount}` };
   const metadata = buildMetadataTarball({
@@ -75,6 +79,8 @@ export async function publishSnapshot(
     metadata,
     place,
     metadataBytes: metadata.length,
+    isMachine: instance?.spec.type === 'virtual-machine',
+    packFiles: (signal) => deps.disks.packSnapshot(pool, place, signal, 'stable'),
     async open(signal) {
       const rootfs = await deps.disks.packSnapshot(pool, place, signal);
       async function* read(): AsyncGenerator<Buffer> {
@@ -84,15 +90,4 @@ export async function publishSnapshot(
       return Readable.from(read(), { objectMode: false });
     },
   };
-}
-
-/** Returns the status of the Image that the snapshot's instance uses, assuming that both have the same operating system. */
-function findOrigin(
-  { instances, images }: PublishDeps,
-  namespace: string,
-  { spec }: Snapshot,
-): Image['status'] {
-  const instance = instances.get(formatKey({ namespace, name: spec.of.name }));
-  const image = instance && images.get(formatKey({ namespace, name: instance.spec.image ?? '' }));
-  return image?.status;
 }

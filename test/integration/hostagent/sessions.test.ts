@@ -9,7 +9,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { Session, SessionCommand, SessionRunner } from '../../../src/hostagent/exec/session.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
-import { createCompressor } from '../../../src/hostagent/instance/disk/compress.ts';
+import { createCompressor } from '../../../src/hostagent/image/compress.ts';
 import { elapse } from '../../support/elapse.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 

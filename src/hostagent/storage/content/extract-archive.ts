@@ -45,8 +45,8 @@ const lossScript = 'set -o pipefail; "$@" 2>&1 | awk "$0" >&2';
 // Keeps reading after tar has exited, because a sender reports its failure last. Then undoes `shortenLongTarPaths`.
 const extractScript = `
 set -e
-directory=$1 stash=$2 disk=$3
-shift 3
+directory=$1 stash=$2 disk=$3 root=$4
+shift 4
 mkdir -p -- "$directory"
 "$@"
 cat >/dev/null
@@ -68,7 +68,7 @@ for level in $(ls "$stash" | grep -v flags | sort -r -n); do
 done
 [ ! -f "$stash/flags" ] || { exec <"$stash/flags"; flagged=1; }
 move . rm -rf -- "$stash"
-[ -z "$flagged" ] || exec "$disk" set-flags .
+[ -z "$flagged" ] || exec "$disk" set-flags "$root"
 `;
 
 export function tarOptions(directory: string): readonly string[] {
@@ -110,6 +110,8 @@ interface Extraction {
   readonly tree: OwnedTree;
   /** The target directory, which is within the tree and is empty or absent. */
   readonly directory: string;
+  /** The directory, relative to `directory`, that the paths of the file flags start from. */
+  readonly flagsRoot?: string;
   readonly options: readonly string[];
   /** An uncompressed tarball. */
   readonly archive: OpenArchive;
@@ -118,7 +120,7 @@ interface Extraction {
 /** Unlike tar alone, keeps paths longer than PATH_MAX, and file flags. */
 export async function extractArchive(
   sessions: SessionRunner,
-  { tree, directory, options, archive }: Extraction,
+  { tree, directory, flagsRoot = '.', options, archive }: Extraction,
   signal: AbortSignal,
 ): Promise<void> {
   const folding = {
@@ -128,7 +130,17 @@ export async function extractArchive(
   // Sets directories' times and modes last, because `shortenLongTarPaths` moves deep directories, so the entries of one directory are no
   // longer consecutive.
   const tar = failOnTarDataLoss(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
-  const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
+  const words = [
+    'bash',
+    '-c',
+    extractScript,
+    'extract',
+    directory,
+    folding.stash,
+    diskProgram,
+    flagsRoot,
+    ...tar,
+  ];
   const command = { ...limitMemory(asContainerRoot(tree, words)), doing: `unpacking into ${tree.directory}` };
   try {
     await runWithStreamedInput(

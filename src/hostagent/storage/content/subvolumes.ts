@@ -85,8 +85,7 @@ export function encodeSubvolumes(list: Buffer): Buffer | undefined {
 
 /** Reads the list from the first entry of a tarball that Muster has packed. Any other image has an empty one. */
 export async function readImageSubvolumes(image: VolumeImage, signal: AbortSignal): Promise<Buffer> {
-  const { compression, isBare } = image;
-  if (isBare !== true || (compression !== 'gzip' && compression !== 'none')) return Buffer.alloc(0);
+  if (image.compression !== 'gzip' && image.compression !== 'none') return Buffer.alloc(0);
   await using archive = openArchive(image, signal);
   const { records } = await readExtensions(createByteReader(archive), 2 * maxFlagBytes);
   return Buffer.from(records.find(([key]) => key === subvolumesKey)?.[1] ?? '', 'base64');

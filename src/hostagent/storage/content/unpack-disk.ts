@@ -12,6 +12,8 @@ import { exceedsSize } from './unpack-limit.ts';
 export const machineDiskFile = 'root.img';
 /** The name of the disk file in a unified image. */
 export const imageDiskFile = 'rootfs.img';
+/** A VM's UEFI variables, without and with Secure Boot. They are beside its disk, also in an image that Muster has published. */
+export const uefiVariableFiles = ['uefi.vars', 'uefi-secure.vars'] as const;
 
 const maxMemoryBytes = 1024 ** 3;
 const maxDiskBytes = 2n ** 40n;

@@ -24,7 +24,7 @@ import {
 } from './extract-archive.ts';
 import { trackProgress } from './track-progress.ts';
 import { addAllPrivileges, type PrivilegeLimit } from './tree-rights.ts';
-import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
+import { imageDiskFile, uefiVariableFiles, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
 
@@ -104,6 +104,10 @@ export async function unpackImage(
       throw new HostError('NotSupported', `unpacking ${image.path}: it has no directory rootfs/`);
     await files.run('chmod', ['444', '--', join(directory, imageDiskFile)], signal);
     await convert(join(directory, imageDiskFile));
+    for (const name of uefiVariableFiles) {
+      const move = ['-exec', 'mv', '--no-target-directory', '--', '{}', join(rootfs, name), ';'];
+      await files.run('find', [...within, '-name', name, '-type', 'f', ...move], signal);
+    }
   }
   const removal = ['-exec', 'rm', '-rf', '--one-file-system', '--', '{}', '+'];
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal, unpackTimeoutMs);
@@ -166,7 +170,12 @@ async function unpackAgain(
       file.destroy();
     }
   };
-  await extractArchive(sessions, { tree, directory, options: exclusionsOf(image), archive }, stall.signal);
+  const flagsRoot = isBare ? '.' : 'rootfs';
+  await extractArchive(
+    sessions,
+    { tree, directory, flagsRoot, options: exclusionsOf(image), archive },
+    stall.signal,
+  );
 }
 
 /**

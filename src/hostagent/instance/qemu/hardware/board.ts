@@ -2,6 +2,7 @@ import { secureBootTemplate } from '../../../../api/instance/machines.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import type { Accelerator } from '../cpu/cpu-model.ts';
+import { uefiVariableFiles } from '../../../storage/content/unpack-disk.ts';
 import { sizeOf } from '../machine-shape.ts';
 
 /** `variables` is the VM's own copy of `template`, in its volume. */
@@ -9,12 +10,12 @@ export const firmware = {
   plain: {
     code: '/usr/share/OVMF/OVMF_CODE_4M.fd',
     template: '/usr/share/OVMF/OVMF_VARS_4M.fd',
-    variables: 'uefi.vars',
+    variables: uefiVariableFiles[0],
   },
   secure: {
     code: '/usr/share/OVMF/OVMF_CODE_4M.secboot.fd',
     template: secureBootTemplate,
-    variables: 'uefi-secure.vars',
+    variables: uefiVariableFiles[1],
   },
 } as const;
 
