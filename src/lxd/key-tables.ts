@@ -1,7 +1,9 @@
 import { olderCloudInitKeys } from '../api/instance/config-keys.ts';
 import { memoize } from '../base/memoize.ts';
+import { quoteForShell } from '../base/quote-for-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { splitWords } from '../base/split-words.ts';
+import { isYamlMap } from './is-yaml-map.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
 
 /** Maps LXD's flat keys to fields. */
@@ -241,6 +243,18 @@ const olderKeys: KeyTable['keys'] = {
   },
 };
 
+const yamlMap = (field: string): KeyRule => ({
+  path: ['cloudInit', field],
+  read: (value) => (isYamlMap(value) ? value : undefined),
+  expects: 'a YAML map',
+});
+
+/** User data may also be a script or an archive. */
+const userData = (field: string): KeyRule => ({
+  ...yamlMap(field),
+  read: (value) => (!value.startsWith('#cloud-config\n') || isYamlMap(value) ? value : undefined),
+});
+
 /** The keys that instances, profiles and volumes share. */
 export const snapshotKeys: KeyTable['keys'] = {
   'snapshots.expiry': text('snapshots', 'expiry'),
@@ -253,6 +267,8 @@ export const profileKeys: KeyTable = {
     'limits.cpu': {
       ...integer('resources', 'cpus'),
       expects: 'a number, or a set such as 0-3,7',
+      // A set of one CPU must not be read as a count.
+      format: (value) => (typeof value === 'string' ? value.replace(/^\d+$/, '$&-$&') : String(value)),
       or: matching(/^\d+([-,]\d+)+$/, 'resources', 'cpuSet'),
     },
     'limits.cpu.allowance': matching(/^\d+(%|ms\/\d+ms)$/, 'resources', 'cpuAllowance'),
@@ -270,9 +286,9 @@ export const profileKeys: KeyTable = {
       expects: 'true, false or a size such as 512MiB',
     },
     'limits.processes': integer('resources', 'processes'),
-    'cloud-init.network-config': text('cloudInit', 'networkConfig'),
-    'cloud-init.user-data': text('cloudInit', 'userData'),
-    'cloud-init.vendor-data': text('cloudInit', 'vendorData'),
+    'cloud-init.network-config': yamlMap('networkConfig'),
+    'cloud-init.user-data': userData('userData'),
+    'cloud-init.vendor-data': userData('vendorData'),
     ...olderKeys,
     'boot.autorestart': {
       ...flag('boot', 'restartPolicy'),
@@ -316,6 +332,8 @@ export const profileKeys: KeyTable = {
   },
 };
 
+const quoteIfNeeded = (word: string): string => (/^[\w%+,./:=@-]+$/.test(word) ? word : quoteForShell(word));
+
 /** The keys of a profile, and those that only an instance has. */
 export const instanceKeys: KeyTable['keys'] = {
   ...profileKeys.keys,
@@ -323,7 +341,12 @@ export const instanceKeys: KeyTable['keys'] = {
   'hardware.os': text('guestOS'),
   'hardware.version': integer('hardwareVersion'),
   'oci.cwd': text('application', 'workingDir'),
-  'oci.entrypoint': { path: ['application', 'command'], read: splitWords, expects: 'a command line' },
+  'oci.entrypoint': {
+    path: ['application', 'command'],
+    read: splitWords,
+    format: (words) => [words].flat().map(String).map(quoteIfNeeded).join(' '),
+    expects: 'a command line',
+  },
   'oci.gid': text('application', 'group'),
   'oci.uid': text('application', 'user'),
 };

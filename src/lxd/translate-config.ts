@@ -1,5 +1,6 @@
 import { isJsonObject, valueAt } from '../base/json-object.ts';
 import { findClosestWord, suggestValidValues } from '../base/suggest-valid-values.ts';
+import type { Dialect } from './dialect.ts';
 import { KeyError } from './key-error.ts';
 import { findRule, sortLegacyKeysFirst, readKey, setByPath, type KeyTable } from './key-tables.ts';
 import type { LxdObjectBase, Translation, LxdConfigMap } from './lxd-objects.ts';
@@ -16,6 +17,8 @@ export interface ConfigRules {
   readonly musterOnly?: RegExp;
   /** Returns a more helpful error for a key than the list of known keys. Also called for keys that match `free`. */
   readonly explain?: (key: string) => string | undefined;
+  /** The server whose keys LXD's API shows. */
+  readonly dialect?: Dialect | undefined;
 }
 
 export type Setting = readonly [key: string, value: string | undefined];
@@ -34,8 +37,10 @@ export function readSetting(
   }
   const read =
     text === undefined || text === '' ? { path: rule.path, value: undefined } : readKey(rule, text);
-  if (read === undefined) throw new KeyError([key], `${key}: "${text ?? ''}" is not ${rule.expects}`);
-  return read;
+  if (read !== undefined) return read;
+  // User data is long, and may contain passwords.
+  const value = key.startsWith('cloud-init.') ? 'the value' : `"${text ?? ''}"`;
+  throw new KeyError([key], `${key}: ${value} is not ${rule.expects}`);
 }
 
 function describeUnknown({ keys, free, owner = 'it' }: ConfigRules, key: string): string {
@@ -108,7 +113,9 @@ export function translateConfig(config: LxdConfigMap, rules: ConfigRules): Trans
       setByPath(spec, path, value);
     } catch (error) {
       if (!(error instanceof KeyError)) throw error;
-      left.push(findRule(rules.keys, key) === undefined ? key : `${key}=${text}`);
+      left.push(
+        findRule(rules.keys, key) === undefined || key.startsWith('cloud-init.') ? key : `${key}=${text}`,
+      );
     }
   }
   return { spec, left };

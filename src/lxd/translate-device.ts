@@ -10,7 +10,10 @@ const unixFields = { ...ownerFields, path: 'path', required: 'required', source:
 const hardwareFields = { ...ownerFields, productid: 'productId', vendorid: 'vendorId' };
 
 /** Maps LXD's device keys to fields, by device type. The API rejects unsupported types by name. */
-const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<string, LxdConfigMap>([
+export const deviceFieldsByType: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<
+  string,
+  LxdConfigMap
+>([
   [
     'disk',
     {
@@ -116,7 +119,7 @@ export function formatDevice(
   findPool: (volume: string) => string | undefined,
 ): LxdConfigMap {
   const fields = asObject(valueAt(device, [partOf(device.type)]));
-  const entries = Object.entries(fieldsOf.get(device.type) ?? {}).flatMap(([key, field]) =>
+  const entries = Object.entries(deviceFieldsByType.get(device.type) ?? {}).flatMap(([key, field]) =>
     fields[field] === undefined ? [] : [[key, [fields[field]].flat().map(String).join(',')] as const],
   );
   const { volume, ...values } = Object.fromEntries(entries);
@@ -127,7 +130,7 @@ export function formatDevice(
 /** Returns `after` with the fields of `before` that LXD has no key for. */
 export function keepMusterFields(before: InstanceDevice | undefined, after: InstanceDevice): InstanceDevice {
   const part = partOf(after.type);
-  const known = Object.values(fieldsOf.get(after.type) ?? {});
+  const known = Object.values(deviceFieldsByType.get(after.type) ?? {});
   const own = Object.entries(asObject(valueAt(before, [part]))).filter(([field]) => !known.includes(field));
   if (before?.type !== after.type || own.length === 0) return after;
   return { ...after, [part]: { ...Object.fromEntries(own), ...asObject(valueAt(after, [part])) } };
@@ -177,10 +180,10 @@ function partOf(type: string): string {
 }
 
 function requireServed(type: string, fields: LxdConfigMap, where: string): LxdConfigMap {
-  const known = fieldsOf.get(type);
+  const known = deviceFieldsByType.get(type);
   if (known === undefined) {
     throw new UsageError(
-      `${where}: the device type "${type}" is not supported by this release; use one of ${[...fieldsOf.keys()].join(', ')}`,
+      `${where}: the device type "${type}" is not supported by this release; use one of ${[...deviceFieldsByType.keys()].join(', ')}`,
     );
   }
   const unknown = Object.keys(fields).find((field) => !Object.hasOwn(known, field));

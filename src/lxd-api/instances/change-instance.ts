@@ -34,7 +34,7 @@ import {
   startInstanceOperation,
 } from './follow.ts';
 import { grantNewHostAccess, revokeAutomaticGrant } from './grants.ts';
-import { getInstance, readRelatedObjects } from './read-related-objects.ts';
+import { getInstance, readRelatedObjects, readViewContext } from './read-related-objects.ts';
 import { getSnapshot } from './snapshot-routes.ts';
 import {
   readConfigAndDevices,
@@ -50,12 +50,6 @@ import { listForeignFinalizers } from '../../api/pending-deletion.ts';
 
 /** The reasons of `Ready` for a device that no retry can attach. */
 const deviceFaults = ['AddressTaken', 'DeviceNotHere', 'InvalidProxy', 'NotServed', 'WrongContentType'];
-const nothingAround: ReferencedObjects = {
-  profiles: new Map(),
-  images: new Map(),
-  poolsOfVolumes: new Map(),
-};
-
 /** Handles PUT, which replies with an operation, and PATCH, which replies once the change is done. */
 export async function changeInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
@@ -80,8 +74,10 @@ export async function changeInstance(call: Call): Promise<Reply> {
 }
 
 async function applyBody(call: Call, stored: Instance, body: Body, isPatch: boolean): Promise<Instance> {
-  const around =
-    isPatch && isSelfContained(call, body) ? nothingAround : await readRelatedObjects(call, [stored]);
+  const isSimple = isPatch && isSelfContained(call, body);
+  const around: ReferencedObjects = isSimple
+    ? { ...(await readViewContext(call, [])), profiles: new Map(), images: new Map() }
+    : await readRelatedObjects(call, [stored]);
   const shown = toLxdWritableFields(stored, around);
   checkEtag(call, etagOf(shown));
   const kept = isPatch ? shown : undefined;
@@ -96,7 +92,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   body.finish(readOnlyFields);
   refuseVolatile(call, wanted.config, toLxdInstance(stored, around).config);
   const changed = await writeInstance(call, stored, wanted, { around, shown });
-  if (around === nothingAround) return changed;
+  if (isSimple) return changed;
   // Check here for two NICs with one DNS name on a network. LXD rejects them, but Muster's own admission allows them.
   const known = (await listIfAllowed(call, profiles)) ?? [];
   const twins = findNewDuplicateNics([stored, changed], known, call.server.listNetworks());

@@ -132,14 +132,15 @@ function readArchitecture(body: Body): InstanceSpec['architecture'] {
 }
 
 /** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */
-function stayStoppedAfterPoweroff(instance: Instance, { profiles }: ReferencedObjects): Instance {
+function stayStoppedAfterPoweroff(instance: Instance, { profiles, dialect }: ReferencedObjects): Instance {
   const { boot, profiles: names = [defaultProfile] } = instance.spec;
   const isInherited = names.some(
-    (name) => profiles.get(keyInNamespaceOf(instance, name))?.config['boot.autorestart'] !== undefined,
+    (name) => profiles.get(keyInNamespaceOf(instance, name))?.boot?.restartPolicy !== undefined,
   );
   if (boot?.restartPolicy !== undefined || isInherited) return instance;
   const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };
-  return annotateVerbatimConfig(instanceRules, { ...instance, spec }, toLxdConfig(instanceRules, instance));
+  const rules = { ...instanceRules, dialect };
+  return annotateVerbatimConfig(rules, { ...instance, spec }, toLxdConfig(rules, instance));
 }
 
 /** Deletes the instance if its creation fails, as LXD does. An instance that has its disk but cannot start is kept. */

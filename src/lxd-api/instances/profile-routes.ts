@@ -4,11 +4,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import { defaultNamespace, defaultProfile } from '../../api/names.ts';
 import { isSharing } from '../../api/sharing.ts';
-import {
-  toLxdProfile,
-  type ConfigAndDevices,
-  type ReferencedObjects,
-} from '../../lxd/views/instance-view.ts';
+import { toLxdProfile, type ConfigAndDevices, type ViewContext } from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
@@ -18,7 +14,7 @@ import { changeObject, checkName, findObject, getObject, listIfAllowed, listObje
 import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts';
 import { hideDevices, splitHiddenDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
-import { readPoolsOfVolumes } from './read-related-objects.ts';
+import { readViewContext } from './read-related-objects.ts';
 import { readConfigAndDevices, readOnlyFields, writeConfigAndDevices } from './write-config-and-devices.ts';
 import { buildObject, removeAndWait, requireUnused } from '../resources/writes.ts';
 
@@ -37,7 +33,7 @@ export const profileRoutes: RouteGroup = {
 
 const deletionMs = 20_000;
 
-function viewProfile(profile: Profile, around: Pick<ReferencedObjects, 'poolsOfVolumes'>): ConfigAndDevices {
+function viewProfile(profile: Profile, around: ViewContext): ConfigAndDevices {
   const layer = toLxdProfile(profile, around);
   return { ...layer, devices: splitHiddenDevices(profile, layer.devices).shown };
 }
@@ -65,9 +61,9 @@ async function listProfiles(given: Call): Promise<Reply> {
     listObjects(call, profiles),
     call.recursion === 0 ? () => [] : readUsers(call),
   ]);
-  const poolsOfVolumes = await readPoolsOfVolumes(call, all);
+  const context = await readViewContext(call, all);
   const views = all.map((one) => ({
-    ...viewProfile(one, { poolsOfVolumes }),
+    ...viewProfile(one, context),
     name: one.metadata.name,
     project: one.metadata.namespace,
     used_by: listUsers(one),
@@ -80,7 +76,7 @@ async function readProfile(call: Call): Promise<Reply> {
     getObject(call, profiles, call.param('name'), 'Fetch profile: Profile'),
     readUsers(call),
   ]);
-  const shown = viewProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });
+  const shown = viewProfile(profile, await readViewContext(call, [profile]));
   return syncResponse(
     { ...shown, name: profile.metadata.name, project: call.namespace, used_by: listUsers(profile) },
     etagOf(shown),
@@ -97,7 +93,7 @@ async function createProfile(call: Call): Promise<Reply> {
   const empty = buildObject(call, profiles, { name }, { spec: {} });
   await call.clusterApi.create(
     profiles,
-    await writeConfigAndDevices(call, empty, layer, { poolsOfVolumes: new Map() }),
+    await writeConfigAndDevices(call, empty, layer, await readViewContext(call, [])),
     call.signal,
   );
   return createdResponse(pathOf(['profiles', name]));
@@ -106,7 +102,7 @@ async function createProfile(call: Call): Promise<Reply> {
 async function changeProfile(call: Call): Promise<Reply> {
   const [profile, body] = await Promise.all([getObject(call, profiles, call.param('name')), call.readBody()]);
   await changeObject(call, profiles, profile, async (stored) => {
-    const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
+    const around = await readViewContext(call, [stored]);
     const shown = viewProfile(stored, around);
     checkEtag(call, etagOf(shown));
     const layer = readConfigAndDevices(body, call.request.method === 'PATCH' ? shown : undefined);

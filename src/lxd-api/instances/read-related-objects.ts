@@ -10,8 +10,9 @@ import {
 } from '../../api/generated/resources.ts';
 import { instanceType } from '../../api/defaults.ts';
 import { keyOf } from '../../api/resource.ts';
+import { detectDialect } from '../../lxd/dialect.ts';
 import type { TranslationContext } from '../../lxd/forms/lxd-form.ts';
-import { toLxdProfile, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
+import { toLxdProfile, type ReferencedObjects, type ViewContext } from '../../lxd/views/instance-view.ts';
 import type { Call } from '../call.ts';
 import { getObject, listIfAllowed } from '../objects.ts';
 import { notFound } from '../reply.ts';
@@ -37,23 +38,28 @@ export async function readRelatedObjects(
     listIfAllowed(call, profiles),
     listIfAllowed(call, images),
   ]);
-  const poolsOfVolumes = await readPoolsOfVolumes(call, [...shown, ...allProfiles]);
+  const context = await readViewContext(call, [...shown, ...allProfiles]);
   return {
-    profiles: new Map(allProfiles.map((one) => [keyOf(one), toLxdProfile(one, { poolsOfVolumes })])),
+    ...context,
+    profiles: new Map(
+      allProfiles.map((one) => [keyOf(one), { ...toLxdProfile(one, context), boot: one.spec.boot }]),
+    ),
     images: new Map(allImages.map((one) => [keyOf(one), one])),
-    poolsOfVolumes,
   };
 }
 
-export async function readPoolsOfVolumes(
+export async function readViewContext(
   call: Call,
   layers: readonly (Instance | Profile)[],
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ViewContext> {
   const hasVolume = layers.some(({ spec }) =>
     Object.values(spec.devices ?? {}).some(({ disk }) => disk?.volume !== undefined),
   );
   const volumes = hasVolume ? await listIfAllowed(call, storageVolumes) : [];
-  return new Map(volumes?.map((one) => [keyOf(one), one.spec.pool]));
+  return {
+    poolsOfVolumes: new Map(volumes?.map((one) => [keyOf(one), one.spec.pool])),
+    dialect: detectDialect(call.request.headers['user-agent']),
+  };
 }
 
 /** As in LXD, a device that names a missing network or pool is refused. */

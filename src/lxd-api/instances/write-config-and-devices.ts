@@ -14,9 +14,10 @@ import type { LxdDevices, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { writeConfig } from '../../lxd/views/config-view.ts';
 import { toLxdDevices, writeDevices } from '../../lxd/views/device-view.ts';
 import {
-  findPoolFor,
+  deviceViewOptionsFor,
   type ConfigAndDevices,
   type ReferencedObjects,
+  type ViewContext,
   type WritableInstance,
 } from '../../lxd/views/instance-view.ts';
 import type { Body } from '../body.ts';
@@ -69,20 +70,17 @@ export async function writeConfigAndDevices<T extends Instance | Profile>(
   call: Call,
   object: T,
   { description, config, devices }: ConfigAndDevices,
-  around: Pick<ReferencedObjects, 'poolsOfVolumes'>,
+  around: ViewContext,
 ): Promise<T> {
   const described = { ...object, spec: { ...object.spec, description: description || undefined } };
-  const configured = writeConfig(
-    object.kind === profiles.kind ? profileRules : instanceRules,
-    described,
-    config,
-  );
-  const findPool = findPoolFor(object, around);
-  if (isDeepStrictEqual(toLxdDevices(object, findPool), devices)) return configured;
+  const rules = object.kind === profiles.kind ? profileRules : instanceRules;
+  const configured = writeConfig({ ...rules, dialect: around.dialect }, described, config);
+  const options = deviceViewOptionsFor(object, around);
+  if (isDeepStrictEqual(toLxdDevices(object, options), devices)) return configured;
   await providePointToPoint(call, devices);
   const site = await readTranslationContext(call);
   const resolve = await readDeviceResolver(call, object, devices, site);
-  const written = writeDevices(configured, devices, findPool, site, resolve);
+  const written = writeDevices(configured, devices, options, site, resolve);
   for (const [name, { nic }] of Object.entries(written.spec.devices ?? {}))
     if (nic && !isDeepStrictEqual(nic, object.spec.devices?.[name]?.nic)) await checkAddresses(call, nic);
   return written;

@@ -6,6 +6,7 @@ import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { selectPoolKeys } from '../../lxd/pool-settings.ts';
 import type { ConfigRules } from '../../lxd/translate-config.ts';
 import { annotateVerbatimConfig, toLxdConfig } from '../../lxd/views/config-view.ts';
+import { toLxdSize } from '../../lxd/views/portable-values.ts';
 import { LxdError } from '../reply.ts';
 
 /** LXD's member-specific keys. Only `source` and `size` can differ between the members of a StoragePool. */
@@ -25,7 +26,7 @@ export function toLxdPoolConfig(pool: StoragePool, member: string | undefined): 
   return {
     ...toLxdConfig(rules, pool),
     ...(source !== undefined && { source }),
-    ...(size !== undefined && { size }),
+    ...(size !== undefined && { size: toLxdSize(size) }),
   };
 }
 

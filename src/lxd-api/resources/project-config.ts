@@ -68,7 +68,7 @@ const block = (type: string) => ({
   expects: 'allow, managed or block',
 });
 
-const rules: ConfigRules = {
+export const projectRules: ConfigRules = {
   owner: 'a project',
   keys: {
     'features.images': flag('features', 'images'),
@@ -144,7 +144,7 @@ export function sharesVolumes(namespace: Namespace): boolean {
 export function toLxdProject(project: Project) {
   const { name, annotations } = project.namespace.metadata;
   const ofDefault = name === defaultNamespace && { 'features.networks': 'true' };
-  const config = { ...features, ...ofDefault, ...toLxdConfig(rules, flatten(project)) };
+  const config = { ...features, ...ofDefault, ...toLxdConfig(projectRules, flatten(project)) };
   return { name, description: annotations?.[descriptionAnnotation] ?? '', config };
 }
 
@@ -166,7 +166,10 @@ export function translateProject(
     (key) => shown[key] !== config[key] || (isSwitched && key.startsWith('restricted.')),
   );
   const before: Flat = flatten(stored).spec;
-  const flat = patchSpec(before, configPatchFor(new Map(changed.map((key) => [key, config[key]])), rules));
+  const flat = patchSpec(
+    before,
+    configPatchFor(new Map(changed.map((key) => [key, config[key]])), projectRules),
+  );
   const marks = sharedKinds.map(
     (kind) => [sharingAnnotation(kind), flat.features?.[kind] === false ? 'true' : null] as const,
   );
@@ -177,7 +180,11 @@ export function translateProject(
   const namespace = { ...stored.namespace, metadata: { ...stored.namespace.metadata, annotations } };
   const project = { namespace, hard: flat.hard, restriction: buildRestriction(before, flat) };
   const { 'features.storage.volumes': volumes = '', ...rest } = config;
-  const { metadata } = annotateVerbatimConfig(rules, flatten(project), volumes === 'true' ? rest : config);
+  const { metadata } = annotateVerbatimConfig(
+    projectRules,
+    flatten(project),
+    volumes === 'true' ? rest : config,
+  );
   return { ...project, namespace: { ...namespace, metadata } };
 }
 

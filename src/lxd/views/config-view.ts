@@ -9,6 +9,7 @@ import {
   patchSpec,
   type ConfigRules,
 } from '../translate-config.ts';
+import { toPortableSetting } from './portable-settings.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from './spellings.ts';
 
 type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
@@ -91,17 +92,20 @@ function readFields({ keys }: ConfigRules, spec: object | undefined, key: string
   return paths.map((path) => valueAt(spec, path));
 }
 
-function formatFields({ keys }: ConfigRules, spec: object | undefined): Map<string, string> {
+function formatFields({ keys, dialect }: ConfigRules, spec: object | undefined): Map<string, string> {
   const config = new Map(
     Object.entries(asObject(valueAt(spec, ['config']))).map(([key, text]) => [key, String(text)]),
   );
   for (const [key, { path, or, format = formatValue }] of Object.entries(keys)) {
     const value = valueAt(spec, path) ?? (or && valueAt(spec, or.path));
     if (value === undefined || isLegacyKey(key) || ownFields.includes(key)) continue;
-    if (!key.endsWith('.*')) config.set(key, format(value));
-    else
+    if (key.endsWith('.*')) {
       for (const [name, one] of Object.entries(asObject(value)))
         config.set(key.slice(0, -1) + name, format(one));
+      continue;
+    }
+    const setting = toPortableSetting(key, format(value), dialect);
+    if (setting !== undefined) config.set(...setting);
   }
   return config;
 }

@@ -2,23 +2,28 @@ import { isDeepStrictEqual } from 'node:util';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { isJsonObject } from '../../base/json-object.ts';
+import type { Dialect } from '../dialect.ts';
 import { translateAndCheckDevice } from '../forms/instance-forms.ts';
 import type { TranslationContext } from '../forms/lxd-form.ts';
 import { withKeyErrorPath, KeyError } from '../key-error.ts';
 import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { formatDevice, keepMusterFields } from '../translate-device.ts';
 import { isLxdGeneratedDrive } from '../translate-devices.ts';
+import { toPortableDevice } from './portable-settings.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from './spellings.ts';
 
 type Layer = Pick<Profile, 'metadata'> & { readonly spec: Pick<Profile['spec'], 'devices'> };
 
-/** LXD names a volume together with its pool. */
-export type FindPool = (volume: string) => string | undefined;
+export interface DeviceViewOptions {
+  /** LXD names a volume together with its pool. */
+  readonly findPool: (volume: string) => string | undefined;
+  readonly dialect: Dialect | undefined;
+}
 
 /** Returns the devices as LXD shows them: each as it was written, while it has not changed since. */
-export function toLxdDevices(object: Layer, findPool: FindPool): LxdDevices {
+export function toLxdDevices(object: Layer, options: DeviceViewOptions): LxdDevices {
   const devices = new Map(Object.entries(object.spec.devices ?? {}));
-  const shown = new Map([...devices].map(([name, device]) => [name, formatDevice(device, findPool)]));
+  const shown = new Map([...devices].map(([name, device]) => [name, showDevice(device, options)]));
   for (const [name, [guard, written]] of readVerbatimValues(object, 'devices'))
     if (guard === shortHashOfField(devices.get(name)) && isValues(written)) shown.set(name, written);
   return Object.fromEntries(shown);
@@ -28,26 +33,46 @@ export function toLxdDevices(object: Layer, findPool: FindPool): LxdDevices {
 export function writeDevices<T extends Layer>(
   object: T,
   given: LxdDevices,
-  findPool: FindPool,
+  options: DeviceViewOptions,
   site: TranslationContext,
   resolve: (values: LxdConfigMap) => LxdConfigMap = (values) => values,
 ): T {
-  const shown = toLxdDevices(object, findPool);
+  const shown = toLxdDevices(object, options);
   const stored = new Map(Object.entries(object.spec.devices ?? {}));
   if (isDeepStrictEqual(shown, given)) return object;
   const devices = new Map<string, InstanceDevice>();
   const spellings = new Map<string, readonly [string, LxdConfigMap]>();
   for (const [name, values] of Object.entries(given)) {
     const before = stored.get(name);
+    const whole = { ...pickHiddenKeys(before, shown[name], values, options), ...values };
     const device = isDeepStrictEqual(values, shown[name])
       ? before
-      : withKeyErrorPath(['devices', name], () => translate(name, resolve(values), site, before));
+      : withKeyErrorPath(['devices', name], () => translate(name, resolve(whole), site, before));
     if (device !== undefined) devices.set(name, device);
-    if (device === undefined || !isDeepStrictEqual(formatDevice(device, findPool), values))
+    if (device === undefined || !isDeepStrictEqual(showDevice(device, options), values))
       spellings.set(name, [shortHashOfField(device), values]);
   }
   const spec = { ...object.spec, devices: devices.size === 0 ? undefined : Object.fromEntries(devices) };
   return withVerbatimValues({ ...object, spec }, 'devices', spellings);
+}
+
+function showDevice(device: InstanceDevice, { findPool, dialect }: DeviceViewOptions): LxdConfigMap {
+  // LXD has no defaults for the paths of a container's TPM.
+  const defaults = device.type === 'tpm' && { path: '/dev/tpm0', pathrm: '/dev/tpmrm0' };
+  return toPortableDevice({ ...defaults, ...formatDevice(device, findPool) }, dialect);
+}
+
+/** Returns the keys of a changed device that the client was not shown, and so cannot have meant to remove. */
+function pickHiddenKeys(
+  before: InstanceDevice | undefined,
+  shown: LxdConfigMap | undefined,
+  given: LxdConfigMap,
+  { findPool, dialect }: DeviceViewOptions,
+): LxdConfigMap {
+  if (before === undefined || before.type !== given['type'] || before.type !== shown?.['type']) return {};
+  const all = formatDevice(before, findPool);
+  const visible = { ...toPortableDevice(all, dialect), ...shown };
+  return Object.fromEntries(Object.entries(all).filter(([key]) => !(key in visible)));
 }
 
 /** Returns undefined for the drives that every VM gets without a device. */

@@ -9,16 +9,21 @@ import { transferLabel } from '../../api/link/replica.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../api/storage/snapshot-names.ts';
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
+import type { Dialect } from '../dialect.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { toLxdConfig } from './config-view.ts';
-import { toLxdDevices, type FindPool } from './device-view.ts';
+import { toLxdDevices, type DeviceViewOptions } from './device-view.ts';
 
 /** What instances refer to, by `namespace/name`. */
-export interface ReferencedObjects {
-  readonly profiles: ReadonlyMap<string, ConfigAndDevices>;
+export interface ReferencedObjects extends ViewContext {
+  readonly profiles: ReadonlyMap<string, ConfigAndDevices & Pick<Profile['spec'], 'boot'>>;
   readonly images: ReadonlyMap<string, Image>;
+}
+
+export interface ViewContext {
   readonly poolsOfVolumes: ReadonlyMap<string, string>;
+  readonly dialect: Dialect | undefined;
 }
 
 export interface ConfigAndDevices {
@@ -68,19 +73,19 @@ export function toLxdStatus({
   return { status: known, status_code: statusCodes[known] };
 }
 
-export function findPoolFor(
+export function deviceViewOptionsFor(
   object: Instance | Profile,
-  { poolsOfVolumes }: Pick<ReferencedObjects, 'poolsOfVolumes'>,
-): FindPool {
-  return (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume));
+  { poolsOfVolumes, dialect }: ViewContext,
+): DeviceViewOptions {
+  return { findPool: (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume)), dialect };
 }
 
-export function toLxdProfile(
-  profile: Profile,
-  around: Pick<ReferencedObjects, 'poolsOfVolumes'>,
-): ConfigAndDevices {
-  const devices = toLxdDevices(profile, findPoolFor(profile, around));
-  return { config: toLxdConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
+export function toLxdProfile(profile: Profile, context: ViewContext): ConfigAndDevices {
+  return {
+    config: toLxdConfig({ ...profileRules, dialect: context.dialect }, profile),
+    description: profile.spec.description ?? '',
+    devices: toLxdDevices(profile, deviceViewOptionsFor(profile, context)),
+  };
 }
 
 /** Returns the fields that a PUT can change, which the ETag covers. They include no `volatile.*` or `image.*` keys. */
@@ -88,8 +93,8 @@ export function toLxdWritableFields(instance: Instance, around: ReferencedObject
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
-    config: toLxdConfig(instanceRules, instance),
-    devices: toLxdDevices(instance, findPoolFor(instance, around)),
+    config: toLxdConfig({ ...instanceRules, dialect: around.dialect }, instance),
+    devices: toLxdDevices(instance, deviceViewOptionsFor(instance, around)),
     ephemeral,
     description,
     profiles: instanceProfiles(instance.spec),

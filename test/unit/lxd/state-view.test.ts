@@ -11,7 +11,12 @@ describe('lxd: the state of a running VM', () => {
     spec: { type: 'virtual-machine' },
     status: { state: 'Running', addresses },
   });
-  const view = toLxdInstance(vm, { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() });
+  const view = toLxdInstance(vm, {
+    profiles: new Map(),
+    images: new Map(),
+    poolsOfVolumes: new Map(),
+    dialect: 'lxd',
+  });
   const show = (usage?: Usage) =>
     toLxdInstanceState(vm, view, usage, new Map()) as { processes: number; network: object };
 
