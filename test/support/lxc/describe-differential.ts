@@ -3,9 +3,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { buildBusyboxImage } from '../../../scripts/build-image.ts';
 import { onHostOf } from '../../../scripts/lab/member-process.ts';
+import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
+import { quoteForShell } from '../../../src/base/quote-for-shell.ts';
 import { useTestCluster } from '../cluster.ts';
 import type { OldKind } from '../old-hosts/old-programs.ts';
 import { importLine, sections } from './command-lines.ts';
+import { buildEffectScript, effectSections, listNewDifferences } from './effect-lines.ts';
 import { provideClient } from './incus-as-lxc.ts';
 import { runLine, type Side } from './run-lines.ts';
 import { enableCluster } from '../old-hosts/lxd-cluster.ts';
@@ -89,6 +92,25 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
         assert(unlisted.length === 0, unlisted.join('\n'));
       });
     }
+
+    // Incus's client has other commands for snapshots, and muster follows lxc.
+    if (kind === 'lxd')
+      it('leaves the same files and exit codes with lxc on both servers, and with muster', async () => {
+        const [ofLxd, ofMuster] = held.sides ?? assert.fail();
+        const muster = [...musterProgram(), '--kubeconfig', path.join(cluster().directory, 'kubeconfig')]
+          .map(quoteForShell)
+          .join(' ');
+        const lines = effectSections.flatMap((section) => section.lines);
+        const runAll = (side: Side, program: string) =>
+          Array.fromAsync(lines, (line) => runLine(side, buildEffectScript(program, line)));
+        const [wanted, withLxc] = await Promise.all([runAll(ofLxd, 'lxc'), runAll(ofMuster, 'lxc')]);
+        const withMuster = await runAll(ofMuster, muster);
+        const problems = [
+          ...listNewDifferences(lines, wanted, withLxc, 'lxc'),
+          ...listNewDifferences(lines, wanted, withMuster, 'muster'),
+        ];
+        assert(problems.length === 0, problems.join('\n'));
+      });
 
     it('matches on as many command lines as the README states', async () => {
       const count = allSections.flatMap(({ lines }) => lines).length;
