@@ -204,7 +204,7 @@ function isUnplaceable({ status }: Instance): boolean {
 /** Describes the changes that take effect only after a restart or a rebuild. */
 export function findRestartReason({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
-  return ['CloudInitChanged', 'RestartNeeded'].includes(reason) ? message : undefined;
+  return ['NotAppliedByRestart', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
 /** A backup that has failed is not retried until its next run, so it needs attention at once. */

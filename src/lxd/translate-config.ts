@@ -19,6 +19,8 @@ export interface ConfigRules {
   readonly explain?: (key: string) => string | undefined;
   /** The server whose keys LXD's API shows. */
   readonly dialect?: Dialect | undefined;
+  /** The type of the instance that LXD's API shows. */
+  readonly instanceType?: 'container' | 'virtual-machine';
 }
 
 export type Setting = readonly [key: string, value: string | undefined];

@@ -248,7 +248,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     await muster('restart seeded --force');
     const id = await readId();
     await muster('config set seeded cloud-init.user-data=two');
-    assert.equal(await readReason(), 'CloudInitChanged');
+    assert.equal(await readReason(), 'NotAppliedByRestart');
     await muster('restart seeded --force');
     assert.deepEqual([await readId(), await readReason()], [id, 'Prepared']);
   });

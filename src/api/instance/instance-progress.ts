@@ -103,7 +103,7 @@ export function evaluateChangeProgress(instance: Instance): Progress {
 /** Returns the message about a change that needs a restart, a move or a rebuild. */
 export function findDeferredChangeMessage({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
-  return ['CloudInitChanged', 'MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
+  return ['MoveNeeded', 'NotAppliedByRestart', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
 /**

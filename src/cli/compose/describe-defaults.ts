@@ -1,5 +1,6 @@
 import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import type { MapFieldReader } from '../../documents/fields.ts';
+import { readRestartPolicy } from './read-lifecycle.ts';
 
 /** Describes where Muster differs from a default of Compose, which applies although the file does not mention it. */
 export function describeDifferentDefaults(
@@ -10,7 +11,7 @@ export function describeDifferentDefaults(
   }: { readonly oneShots: ReadonlySet<string>; readonly newVolumes: readonly string[] },
 ): readonly string[] {
   const restarted = [...services]
-    .filter(([name, service]) => !oneShots.has(name) && !hasRestartPolicy(service))
+    .filter(([name, service]) => !oneShots.has(name) && readRestartPolicy(service) === '')
     .map(([name]) => name);
   return [
     restarted.length > 0 &&
@@ -18,9 +19,4 @@ export function describeDifferentDefaults(
     newVolumes.length > 0 &&
       `A new volume does not get the image's files at its path, unlike in Compose: ${formatTruncatedList(newVolumes)}.`,
   ].filter((line) => line !== false);
-}
-
-function hasRestartPolicy(service: MapFieldReader): boolean {
-  const policy = service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart');
-  return (policy ?? '') !== '';
 }

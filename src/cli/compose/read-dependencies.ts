@@ -1,5 +1,6 @@
 import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import type { MapFieldReader } from '../../documents/fields.ts';
+import { readRestartPolicy } from './read-lifecycle.ts';
 import { nameInstance } from './read-names.ts';
 import { quote, type Project } from './setting.ts';
 import type { Scope } from './substitute.ts';
@@ -27,14 +28,8 @@ export function readDependencies(
   service: MapFieldReader,
   { project, note, isCreated }: DependencyContext,
 ): string[] {
-  const declared = listDeclared(service, note);
-  const linked = service
-    .textList('links')
-    .map((link) => link.split(':')[0] ?? '')
-    .filter((other) => other !== name && !declared.some((one) => one.name === other))
-    .map((other) => onStartOf(other, service.pathOf('links')));
   const awaited = new Set<string>();
-  for (const dependency of [...declared, ...linked]) {
+  for (const dependency of listDependencies(name, service, note)) {
     const exists = isCreated(dependency.name);
     if (exists) awaited.add(nameInstance(dependency.name));
     const difference = exists
@@ -45,6 +40,33 @@ export function readDependencies(
   if (awaited.size > maxDependencies)
     note(service.pathOf('depends_on'), `only the first ${maxDependencies} are waited for`);
   return [...awaited].slice(0, maxDependencies);
+}
+
+/** Throws for services that wait for each other, as Compose does. The cluster would refuse only the last of them. */
+export function refuseDependencyCycle(services: ReadonlyMap<string, MapFieldReader>): void {
+  const finished = new Set<string>();
+  const visit = (name: string, path: readonly string[]): void => {
+    const service = services.get(name);
+    if (service === undefined || finished.has(name)) return;
+    if (path.includes(name))
+      throw service.problem(
+        'depends_on',
+        `forms a cycle: ${[...path.slice(path.indexOf(name)), name].join(', ')}`,
+      );
+    for (const other of listDependencies(name, service, () => undefined)) visit(other.name, [...path, name]);
+    finished.add(name);
+  };
+  for (const name of services.keys()) visit(name, []);
+}
+
+function listDependencies(name: string, service: MapFieldReader, note: Scope['note']): readonly Dependency[] {
+  const declared = listDeclared(service, note);
+  const linked = service
+    .textList('links')
+    .map((link) => link.split(':')[0] ?? '')
+    .filter((other) => other !== name && !declared.some((one) => one.name === other))
+    .map((other) => onStartOf(other, service.pathOf('links')));
+  return [...declared, ...linked];
 }
 
 function onStartOf(name: string, path: string): Dependency {
@@ -75,7 +97,8 @@ function explainDifference(
   project: Project,
 ): string | undefined {
   const isOneShot = project.oneShots.has(name);
-  const hasCheck = hasHealthcheck(project.fields.map('services').map(name));
+  const other = project.fields.map('services').map(name);
+  const hasCheck = hasHealthcheck(other);
   if (condition === 'service_completed_successfully') {
     if (!isOneShot)
       return 'is expected to run once, but is restarted whenever it exits; remove its restart policy';
@@ -84,6 +107,8 @@ function explainDifference(
     return "is waited for only until it has started, because the image's HEALTHCHECK is ignored; give it a healthcheck";
   else if (condition === 'service_started' && hasCheck)
     return 'is waited for until it is healthy, not only started; remove it from spec.boot.after if its check needs this service';
+  else if (condition === 'service_started' && readRestartPolicy(other) === 'no')
+    return 'is waited for until it runs or has exited with 0; if it fails at once, this service does not start';
   return isRequired ? undefined : 'is waited for even if it fails to start, despite "required: false"';
 }
 

@@ -41,7 +41,12 @@ export async function readEnvironment(
   for (const [name, value] of new Map([...variables, ...own])) {
     const note = (text: string): void =>
       scope.note(service.pathOf(own.has(name) ? 'environment' : 'env_file'), text);
-    if (value === undefined) continue;
+    if (value === undefined) {
+      // Overriding a variable of `env_file` this way works as in Compose.
+      if (!variables.has(name))
+        note(`${quote(name)} has no value; unlike in Compose, a value from the image stays`);
+      continue;
+    }
     if (!own.has(name)) {
       if (isVariable(name, value)) ofFiles.push([name, value]);
       else note(`a variable is left out: ${quote(name)} is not a valid name, or its value has a NUL`);

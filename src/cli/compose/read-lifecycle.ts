@@ -19,19 +19,25 @@ export function readReplicas(service: MapFieldReader, note: Scope['note']): numb
 /**
  * Returns the services that another service expects to run to completion, except those that ask to be restarted regardless.
  */
-export function listOneShots(services: MapFieldReader): ReadonlySet<string> {
-  const awaited = services.names().flatMap((name) => {
-    const service = services.map(name);
+export function listOneShots(services: ReadonlyMap<string, MapFieldReader>): ReadonlySet<string> {
+  const awaited = [...services.values()].flatMap((service) => {
     if (service.node('depends_on')?.kind !== 'mapping') return [];
     const others = service.map('depends_on');
     return others
       .names()
       .filter((other) => others.map(other).text('condition') === 'service_completed_successfully');
   });
-  return new Set(awaited.filter((name) => services.hasKey(name) && !isAlwaysRestarted(services.map(name))));
+  const once = [...services].filter(
+    ([name, service]) => awaited.includes(name) && !isAlwaysRestarted(service),
+  );
+  return new Set(once.map(([name]) => name));
 }
 
 function isAlwaysRestarted(service: MapFieldReader): boolean {
-  const policy = service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart');
-  return ['always', 'any', 'unless-stopped'].includes(policy ?? '');
+  return ['always', 'any', 'unless-stopped'].includes(readRestartPolicy(service));
+}
+
+/** Returns the policy as it is written, or an empty string. */
+export function readRestartPolicy(service: MapFieldReader): string {
+  return service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart') ?? '';
 }

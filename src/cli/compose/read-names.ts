@@ -14,15 +14,20 @@ export function nameInstance(service: string): string {
 }
 
 /** Returns the aliases that `links` such as `db:database` give to each service. */
-export function listLinkAliases(services: MapFieldReader): ReadonlyMap<string, readonly string[]> {
+export function listLinkAliases(
+  services: MapFieldReader,
+  note: Scope['note'],
+): ReadonlyMap<string, readonly string[]> {
   const links = services.names().flatMap((name) => services.map(name).textList('links'));
-  const byService = Map.groupBy(
-    links.map((link) => link.split(':')),
-    ([service = '']) => service,
-  );
-  return new Map(
-    [...byService].map(([service, pairs]) => [service, pairs.flatMap(([, alias]) => alias ?? [])]),
-  );
+  const pairs = [...new Set(links)].map((link) => link.split(':'));
+  for (const [alias, targets] of Map.groupBy(pairs, ([service = '', name = service]) => name))
+    if (new Set(targets.map(([service]) => service)).size > 1)
+      note(
+        'services',
+        `${quote(alias)} in links names several services, and resolves to all of them for every service; give each its own alias`,
+      );
+  const byService = Map.groupBy(pairs, ([service = '']) => service);
+  return new Map([...byService].map(([service, own]) => [service, own.flatMap(([, alias]) => alias ?? [])]));
 }
 
 /** Returns the names by which other services reach this one in Docker, besides the name of its instance. */

@@ -162,6 +162,11 @@ export function translateService(
     rule({ node, path, project, spec, isOneShot, note: (text) => note(path, text) });
   }
   for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
+  if (isOneShot && spec.readiness !== undefined)
+    note(
+      service.pathOf('healthcheck'),
+      'is ignored: a service that runs once is ready when it has completed',
+    );
   // Dependents start once an instance serves or has exited with 0. This probe leaves only the latter.
   if (isOneShot) spec.readiness = { command: ['false'] };
   else if (spec.readiness !== undefined && !['0', 'root', undefined].includes(spec.application?.user))

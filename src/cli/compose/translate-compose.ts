@@ -26,7 +26,7 @@ import { interpolate } from './interpolate.ts';
 import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
 import { createTranslationNotes } from './notes.ts';
 import { parseEnvFile } from './parse-env-file.ts';
-import { readDependencies } from './read-dependencies.ts';
+import { readDependencies, refuseDependencyCycle } from './read-dependencies.ts';
 import { readEnvironment, type Environment, type ReadEnvFile } from './read-environment.ts';
 import { listOneShots, readReplicas } from './read-lifecycle.ts';
 import { findLocalMount } from './read-mounts.ts';
@@ -59,6 +59,7 @@ export interface ComposeTranslation {
 }
 
 interface Translation {
+  readonly created: ReadonlyMap<string, MapFieldReader>;
   readonly project: Project;
   readonly scope: Scope;
   readonly options: ComposeOptions;
@@ -86,11 +87,14 @@ export async function translateCompose(
   if (services.names().length > maxServices)
     throw fields.problem('services', `has more than the limit of ${maxServices}`);
   noteTopLevel(fields, notes.add);
+  const created = selectCreated(services, scope);
+  refuseDependencyCycle(created);
   const translation = {
-    project: { ...options, fields, oneShots: listOneShots(services) },
+    created,
+    project: { ...options, fields, oneShots: listOneShots(created) },
     scope,
     options,
-    linkAliases: listLinkAliases(services),
+    linkAliases: listLinkAliases(services, notes.add),
     labels: { [projectLabel]: toName(name.slice(0, 63)) || 'compose' },
   };
   const objects = new Map<string, ComposedObject>();
@@ -99,14 +103,13 @@ export async function translateCompose(
     addObjects(objects, buildVolume(volume, volumes.map(volume), translation), volumes, volume);
   for (const service of services.names())
     addObjects(objects, await buildService(service, services.map(service), translation), services, service);
-  const created = services.names().filter((service) => isCreated(service, translation));
   const newVolumes = volumes
     .names()
     .filter((volume) => objects.has(`${storageVolumes.kind} ${toName(volume)}`));
   return {
     objects: [...objects.values()].map((object) => putInNamespace(object, options)),
     notes: notes.list(),
-    defaults: describeDifferentDefaults(new Map(created.map((service) => [service, services.map(service)])), {
+    defaults: describeDifferentDefaults(created, {
       oneShots: translation.project.oneShots,
       newVolumes,
     }),
@@ -285,7 +288,7 @@ async function buildSpec(
   const after = readDependencies(name, service, {
     project,
     note: scope.note,
-    isCreated: (other) => isCreated(other, translation),
+    isCreated: (other) => translation.created.has(other),
   });
   if (after.length > 0) spec.boot = { ...spec.boot, after };
   const variables = await readEnvironment(service, scope, options.readEnvFile);
@@ -313,11 +316,15 @@ async function buildSpec(
   return { spec: { ...spec, ...optional }, created };
 }
 
-/** Whether the service becomes an object. */
-function isCreated(name: string, { project, scope }: Translation): boolean {
-  const services = project.fields.map('services');
+/** Returns the services that get at least one instance. */
+function selectCreated(services: MapFieldReader, scope: Scope): ReadonlyMap<string, MapFieldReader> {
   const quiet = { ...scope, note: () => undefined };
-  return services.hasKey(name) && explainSkipping(services.map(name), quiet) === undefined;
+  const all = services.names().map((name) => [name, services.map(name)] as const);
+  return new Map(
+    all.filter(
+      ([, service]) => explainSkipping(service, quiet) === undefined && readReplicas(service, quiet.note) > 0,
+    ),
+  );
 }
 
 /** Returns the Secrets for `secrets` and `env_file`, and references them in the spec. */

@@ -229,7 +229,11 @@ async function receive(
 function fromManifest(directory: string, { compression, ...image }: Manifest): StoredImage {
   const path = join(directory, contentFile);
   const isBare = image.metadataBytes !== undefined;
-  return { ...image, file: { path, compression, ...(isBare ? { isBare } : {}) } };
+  const hasDiskFile = image.type === 'virtual-machine';
+  return {
+    ...image,
+    file: { path, compression, ...(isBare && { isBare }), ...(hasDiskFile && { hasDiskFile }) },
+  };
 }
 
 async function* readAll(files: readonly FileHandle[], starts: readonly number[]): AsyncGenerator<Buffer> {

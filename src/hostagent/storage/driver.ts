@@ -240,6 +240,8 @@ export interface VolumeImage {
   readonly compression: ImageCompression | 'disk' | 'squashfs';
   /** The archive is the root file system itself, without a `rootfs/` directory. */
   readonly isBare?: boolean;
+  /** The archive has a VM's disk as `rootfs.img`, which is on the volume twice while it is converted. */
+  readonly hasDiskFile?: boolean;
   /** The archive holds data, not a system: nothing is excluded, and it is not cached unpacked. */
   readonly isData?: boolean;
   /** The archive is a backup of one instance: its /etc/hostname is kept, and it is not cached for other volumes. */

@@ -9,9 +9,8 @@ import { emptyDiskSource } from '../../api/instance/adoption.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyInNamespaceOf } from '../../api/resource.ts';
-import { instanceRules } from '../../lxd/instance-settings.ts';
 import { annotateVerbatimConfig, toLxdConfig } from '../../lxd/views/config-view.ts';
-import type { ReferencedObjects } from '../../lxd/views/instance-view.ts';
+import { configRulesFor, type ReferencedObjects } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
@@ -132,14 +131,14 @@ function readArchitecture(body: Body): InstanceSpec['architecture'] {
 }
 
 /** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */
-function stayStoppedAfterPoweroff(instance: Instance, { profiles, dialect }: ReferencedObjects): Instance {
+function stayStoppedAfterPoweroff(instance: Instance, around: ReferencedObjects): Instance {
   const { boot, profiles: names = [defaultProfile] } = instance.spec;
   const isInherited = names.some(
-    (name) => profiles.get(keyInNamespaceOf(instance, name))?.boot?.restartPolicy !== undefined,
+    (name) => around.profiles.get(keyInNamespaceOf(instance, name))?.boot?.restartPolicy !== undefined,
   );
   if (boot?.restartPolicy !== undefined || isInherited) return instance;
   const spec = { ...instance.spec, boot: { ...boot, restartPolicy: 'Never' as const } };
-  const rules = { ...instanceRules, dialect };
+  const rules = configRulesFor(instance, around);
   return annotateVerbatimConfig(rules, { ...instance, spec }, toLxdConfig(rules, instance));
 }
 

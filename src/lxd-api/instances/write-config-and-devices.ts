@@ -8,12 +8,12 @@ import { keyInNamespaceOf } from '../../api/resource.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { TranslationContext } from '../../lxd/forms/lxd-form.ts';
-import { instanceRules, profileRules } from '../../lxd/instance-settings.ts';
 import { flag } from '../../lxd/key-tables.ts';
 import type { LxdDevices, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { writeConfig } from '../../lxd/views/config-view.ts';
 import { toLxdDevices, writeDevices } from '../../lxd/views/device-view.ts';
 import {
+  configRulesFor,
   deviceViewOptionsFor,
   type ConfigAndDevices,
   type ReferencedObjects,
@@ -73,8 +73,7 @@ export async function writeConfigAndDevices<T extends Instance | Profile>(
   around: ViewContext,
 ): Promise<T> {
   const described = { ...object, spec: { ...object.spec, description: description || undefined } };
-  const rules = object.kind === profiles.kind ? profileRules : instanceRules;
-  const configured = writeConfig({ ...rules, dialect: around.dialect }, described, config);
+  const configured = writeConfig(configRulesFor(object, around), described, config);
   const options = deviceViewOptionsFor(object, around);
   if (isDeepStrictEqual(toLxdDevices(object, options), devices)) return configured;
   await providePointToPoint(call, devices);

@@ -157,7 +157,8 @@ async function listProjects(call: Call): Promise<Reply> {
   const all = (await listIfAllowed(call, namespaces)) ?? (await findOwnNamespaces(call));
   const shown = all.filter(({ metadata }) => ![systemNamespace, 'kube-system'].includes(metadata.name));
   const locate = ({ name }: { readonly name: string }): string => pathOf(['projects', name]);
-  if (call.recursion === 0) return syncResponse(shown.map(({ metadata }) => locate(metadata)));
+  if (call.recursion === 0 && !call.query.has('filter'))
+    return syncResponse(shown.map(({ metadata }) => locate(metadata)));
   const views = [];
   for (const namespace of shown) views.push(await viewProject(call, await readProject(call, namespace)));
   return replyWithList(call, views, locate);

@@ -31,8 +31,9 @@ export function toLxdConfig(rules: ConfigRules, object: Specified): LxdConfigMap
 }
 
 /** Like LXD's PUT, but changes only the fields of keys that differ from `toLxdConfig`. Throws a `KeyError`. */
-export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, config: LxdConfigMap): T {
+export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, sent: LxdConfigMap): T {
   const shown = toLxdConfig(rules, object);
+  const config = withoutOutdatedAliases(rules, shown, sent);
   const given = Object.entries(config).filter(([key, text]) => text !== '' && !isInternalStateKey(key));
   const wanted = new Map(given);
   const changed = [...new Set([...Object.keys(shown), ...wanted.keys()])].filter(
@@ -59,6 +60,21 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
     { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) },
     config,
   );
+}
+
+/**
+ * Drops an unchanged key whose field the client sets under its other name, such as `security.devlxd` for `security.guestapi`.
+ * The keys of cloud-init are exempt, because LXD ranks them.
+ */
+function withoutOutdatedAliases(rules: ConfigRules, shown: LxdConfigMap, sent: LxdConfigMap): LxdConfigMap {
+  const fieldOf = (key: string): string => findRule(rules.keys, key)?.path.join('.') ?? key;
+  const entries = Object.entries(sent);
+  const changed = new Set(
+    entries.filter(([key, text]) => text !== '' && text !== shown[key]).map(([key]) => fieldOf(key)),
+  );
+  const isOutdated = (key: string): boolean =>
+    sent[key] === shown[key] && fieldOf(key).startsWith('security.') && changed.has(fieldOf(key));
+  return Object.fromEntries(entries.filter(([key]) => !isOutdated(key)));
 }
 
 /**
@@ -92,11 +108,11 @@ function readFields({ keys }: ConfigRules, spec: object | undefined, key: string
   return paths.map((path) => valueAt(spec, path));
 }
 
-function formatFields({ keys, dialect }: ConfigRules, spec: object | undefined): Map<string, string> {
+function formatFields(rules: ConfigRules, spec: object | undefined): Map<string, string> {
   const config = new Map(
     Object.entries(asObject(valueAt(spec, ['config']))).map(([key, text]) => [key, String(text)]),
   );
-  for (const [key, { path, or, format = formatValue }] of Object.entries(keys)) {
+  for (const [key, { path, or, format = formatValue }] of Object.entries(rules.keys)) {
     const value = valueAt(spec, path) ?? (or && valueAt(spec, or.path));
     if (value === undefined || isLegacyKey(key) || ownFields.includes(key)) continue;
     if (key.endsWith('.*')) {
@@ -104,8 +120,9 @@ function formatFields({ keys, dialect }: ConfigRules, spec: object | undefined):
         config.set(key.slice(0, -1) + name, format(one));
       continue;
     }
-    const setting = toPortableSetting(key, format(value), dialect);
-    if (setting !== undefined) config.set(...setting);
+    const setting = toPortableSetting(key, format(value), rules);
+    // BIOS comes first, and then Secure Boot must not replace it in `boot.mode`.
+    if (setting !== undefined && !config.has(setting[0])) config.set(...setting);
   }
   return config;
 }

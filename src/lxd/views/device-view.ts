@@ -9,7 +9,7 @@ import { withKeyErrorPath, KeyError } from '../key-error.ts';
 import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import { formatDevice, keepMusterFields } from '../translate-device.ts';
 import { isLxdGeneratedDrive } from '../translate-devices.ts';
-import { toPortableDevice } from './portable-settings.ts';
+import { fromPortableDevice, toPortableDevice } from './portable-settings.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from './spellings.ts';
 
 type Layer = Pick<Profile, 'metadata'> & { readonly spec: Pick<Profile['spec'], 'devices'> };
@@ -44,12 +44,16 @@ export function writeDevices<T extends Layer>(
   const spellings = new Map<string, readonly [string, LxdConfigMap]>();
   for (const [name, values] of Object.entries(given)) {
     const before = stored.get(name);
-    const whole = { ...pickHiddenKeys(before, shown[name], values, options), ...values };
+    const whole = fromPortableDevice(values);
     const device = isDeepStrictEqual(values, shown[name])
       ? before
-      : withKeyErrorPath(['devices', name], () => translate(name, resolve(whole), site, before));
+      : withKeyErrorPath(['devices', name], () =>
+          translate(name, resolve(keepForms(whole, before, options)), site, before),
+        );
     if (device !== undefined) devices.set(name, device);
-    if (device === undefined || !isDeepStrictEqual(showDevice(device, options), values))
+    // A carried key is Muster's own text, and may be outdated by this write.
+    const isAsWritten = isDeepStrictEqual(whole, values);
+    if (device === undefined || (isAsWritten && !isDeepStrictEqual(showDevice(device, options), values)))
       spellings.set(name, [shortHashOfField(device), values]);
   }
   const spec = { ...object.spec, devices: devices.size === 0 ? undefined : Object.fromEntries(devices) };
@@ -62,17 +66,16 @@ function showDevice(device: InstanceDevice, { findPool, dialect }: DeviceViewOpt
   return toPortableDevice({ ...defaults, ...formatDevice(device, findPool) }, dialect);
 }
 
-/** Returns the keys of a changed device that the client was not shown, and so cannot have meant to remove. */
-function pickHiddenKeys(
+/** A value that the client has not changed keeps its form in the spec, such as `1Gi`. */
+function keepForms(
+  values: LxdConfigMap,
   before: InstanceDevice | undefined,
-  shown: LxdConfigMap | undefined,
-  given: LxdConfigMap,
-  { findPool, dialect }: DeviceViewOptions,
+  options: DeviceViewOptions,
 ): LxdConfigMap {
-  if (before === undefined || before.type !== given['type'] || before.type !== shown?.['type']) return {};
-  const all = formatDevice(before, findPool);
-  const visible = { ...toPortableDevice(all, dialect), ...shown };
-  return Object.fromEntries(Object.entries(all).filter(([key]) => !(key in visible)));
+  if (before === undefined) return values;
+  const shown = fromPortableDevice(showDevice(before, options));
+  const stored = Object.entries(formatDevice(before, options.findPool));
+  return { ...values, ...Object.fromEntries(stored.filter(([key]) => values[key] === shown[key])) };
 }
 
 /** Returns undefined for the drives that every VM gets without a device. */

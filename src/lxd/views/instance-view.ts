@@ -12,6 +12,7 @@ import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import type { Dialect } from '../dialect.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
+import type { ConfigRules } from '../translate-config.ts';
 import { toLxdConfig } from './config-view.ts';
 import { toLxdDevices, type DeviceViewOptions } from './device-view.ts';
 
@@ -80,9 +81,18 @@ export function deviceViewOptionsFor(
   return { findPool: (volume) => poolsOfVolumes.get(keyInNamespaceOf(object, volume)), dialect };
 }
 
+export function configRulesFor(object: Instance | Profile, { dialect }: ViewContext): ConfigRules {
+  if (!isInstance(object)) return { ...profileRules, dialect };
+  return { ...instanceRules, dialect, instanceType: instanceType(object.spec) };
+}
+
+function isInstance(object: Instance | Profile): object is Instance {
+  return object.kind !== 'Profile';
+}
+
 export function toLxdProfile(profile: Profile, context: ViewContext): ConfigAndDevices {
   return {
-    config: toLxdConfig({ ...profileRules, dialect: context.dialect }, profile),
+    config: toLxdConfig(configRulesFor(profile, context), profile),
     description: profile.spec.description ?? '',
     devices: toLxdDevices(profile, deviceViewOptionsFor(profile, context)),
   };
@@ -93,7 +103,7 @@ export function toLxdWritableFields(instance: Instance, around: ReferencedObject
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
-    config: toLxdConfig({ ...instanceRules, dialect: around.dialect }, instance),
+    config: toLxdConfig(configRulesFor(instance, around), instance),
     devices: toLxdDevices(instance, deviceViewOptionsFor(instance, around)),
     ephemeral,
     description,

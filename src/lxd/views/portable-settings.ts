@@ -2,12 +2,16 @@
 // never replaced by a similar one: a client that sets the similar value would then change nothing.
 import { dialects, type Dialect } from '../dialect.ts';
 import type { LxdConfigMap } from '../lxd-objects.ts';
+import type { ConfigRules } from '../translate-config.ts';
+import { deviceFieldsByType } from '../translate-device.ts';
 import { toLxdCount, toLxdExpiry, toLxdSchedule, toLxdSize } from './portable-values.ts';
 
 /** A pattern for `KEY=VALUE`, and the servers that refuse it. */
 type Gap = readonly [setting: RegExp, lackedBy: readonly Dialect[]];
 
-const lxd = ['lxd', 'lxd-5.0'] as const;
+type InstanceType = NonNullable<ConfigRules['instanceType']>;
+
+const lxd = ['lxd', 'lxd-5.0', 'lxd-6.7'] as const;
 const incus = ['incus', 'incus-6.0'] as const;
 
 const configGaps: readonly Gap[] = [
@@ -22,8 +26,27 @@ const configGaps: readonly Gap[] = [
   [/^(oci\.\w+=|cluster\.evacuate=refresh-migrate)/, [...lxd, 'incus-6.0']],
   [/^(boot\.autorestart=|cluster\.evacuate=(force|stateful)-stop|limits\.memory\.swap=\d)/, lxd],
   [/^security\.protection\.start=/, ['lxd-5.0', 'incus-6.0']],
+  [/^security\.csm=false/, ['lxd-5.0', 'lxd-6.7']],
   [/^security\.csm=/, ['lxd-5.0']],
 ];
+
+/** A profile may have these keys, but not an instance of that type. */
+const gapsByType: Readonly<Record<InstanceType, readonly Gap[]>> = {
+  container: [
+    [/^(limits\.memory\.hugepages|security\.(csm|secureboot))=/, dialects],
+    [/^migration\.stateful=/, lxd],
+  ],
+  'virtual-machine': [
+    [/^(limits\.cpu\.\w+|security\.(privileged|syscalls\.[\w.]+))=/, dialects],
+    [/^security\.nesting=/, [...lxd, 'incus-6.0']],
+  ],
+};
+
+const bootModes: Readonly<Record<string, string>> = {
+  'security.csm=true': 'bios',
+  'security.secureboot=false': 'uefi-nosecureboot',
+  'security.secureboot=true': 'uefi-secureboot',
+};
 
 const conversions: readonly (readonly [key: RegExp, convert: (text: string) => string])[] = [
   [/^limits\.memory\.swap$/, (text) => (/^0+[A-Za-z]*$/.test(text) ? 'false' : toLxdSize(text))],
@@ -37,10 +60,13 @@ const conversions: readonly (readonly [key: RegExp, convert: (text: string) => s
 export function toPortableSetting(
   key: string,
   text: string,
-  dialect: Dialect | undefined,
+  { dialect, instanceType }: Pick<ConfigRules, 'dialect' | 'instanceType'>,
 ): readonly [key: string, text: string] | undefined {
   const value = convertValue(key, text);
-  if (isLacked(configGaps, [key, value], dialect)) return undefined;
+  const ofType = instanceType === undefined ? [] : gapsByType[instanceType];
+  if (isLacked([...ofType, ...configGaps], [key, value], dialect)) return undefined;
+  const bootMode = dialect === 'lxd-6.7' ? bootModes[`${key}=${value}`] : undefined;
+  if (bootMode !== undefined) return ['boot.mode', bootMode];
   const isRenamed = key === 'security.devlxd' && incus.some((one) => one === dialect);
   return [isRenamed ? 'security.guestapi' : key, value];
 }
@@ -59,16 +85,32 @@ const deviceGaps: readonly Gap[] = [
   [/^serial=/, ['lxd-5.0']],
 ];
 
-/** The key of the placeholder that is shown for a device that the server lacks. */
-const placeholderKey = 'user.muster.device';
+/** A device's key that the server lacks is shown with this prefix, so that it survives an override and a copy. */
+const carriedPrefix = 'user.muster.';
 
 /** A device that the server lacks has the type `none`, because it still hides a profile's device of the same name. */
 export function toPortableDevice(device: LxdConfigMap, dialect: Dialect | undefined): LxdConfigMap {
-  const entries = Object.entries(device);
-  if (entries.some((entry) => isLacked(deviceGaps, entry, dialect)))
-    return { type: 'none', [placeholderKey]: entries.map((entry) => entry.join('=')).join(' ') };
-  const kept = entries.filter((entry) => !isLacked(deviceKeyGaps, entry, dialect));
-  return Object.fromEntries(kept.map(([key, text]) => [key, convertValue(key, text)]));
+  const isOther = Object.entries(device).some((entry) => isLacked(deviceGaps, entry, dialect));
+  const entries = Object.entries(device).map(([key, text]) => {
+    const isCarried = isOther ? !key.startsWith('user.') : isLacked(deviceKeyGaps, [key, text], dialect);
+    return [isCarried ? carriedPrefix + key : key, convertValue(key, text)] as const;
+  });
+  return { ...Object.fromEntries(entries), ...(isOther && { type: 'none' }) };
+}
+
+/** The reverse of `toPortableDevice`. A key that the client has set beside its carried form takes precedence. */
+export function fromPortableDevice(device: LxdConfigMap): LxdConfigMap {
+  const carriedType = device['type'] === 'none' ? device[`${carriedPrefix}type`] : undefined;
+  const type = carriedType ?? device['type'] ?? '';
+  const keys = Object.keys(deviceFieldsByType.get(type) ?? {});
+  const plain = { ...device, ...(carriedType !== undefined && { type }) };
+  const entries = Object.entries(plain).flatMap(([key, text]) => {
+    const name = key.slice(carriedPrefix.length);
+    const isCarried = key.startsWith(carriedPrefix) && (keys.includes(name) || name === 'type');
+    if (!isCarried) return [[key, text] as const];
+    return name in plain ? [] : [[name, text] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 function convertValue(key: string, text: string): string {

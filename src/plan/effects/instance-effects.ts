@@ -128,10 +128,14 @@ function findPoolMove(before: HostInstanceView, after: HostInstanceView): Effect
 }
 
 function findPendingRestart(before: HostInstanceView, after: HostInstanceView): Effect | undefined {
-  const { atNextStart = [], atFirstBoot = [] } = compareSpecs(before, after) ?? {};
-  const message = describePendingChanges({ atNextStart, atFirstBoot });
-  if (message === undefined) return undefined;
-  return { type: atNextStart.length === 0 ? 'Change' : 'NeedsRestart', message };
+  const changes = compareSpecs(before, after);
+  const pending = changes && describePendingChanges(changes);
+  return (
+    pending && {
+      type: pending.reason === 'RestartNeeded' ? 'NeedsRestart' : 'Change',
+      message: pending.message,
+    }
+  );
 }
 
 function compareSpecs(

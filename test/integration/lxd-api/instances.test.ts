@@ -83,7 +83,7 @@ describe("lxd-api: instances through LXD's API", function () {
       signal,
     );
     assert.deepEqual(ownKeys(await show('written')), {
-      'limits.memory': '1Gi',
+      'limits.memory': '1GiB',
       'boot.autostart': '0',
       'limits.memory.enforce': 'hard',
     });

@@ -3,6 +3,7 @@ import { profiles } from '../../../src/api/generated/resources.ts';
 import { projectRules } from '../../../src/lxd-api/resources/project-config.ts';
 import { deviceFieldsByType } from '../../../src/lxd/translate-device.ts';
 import type { ConfigAndDevices } from '../../../src/lxd/views/instance-view.ts';
+import { eventually } from '../../support/eventually.ts';
 import { deviceCases } from '../../support/lxc/key-cases.ts';
 import { furnishMuster, keyTables, writeCases } from '../../support/lxc/list-shown-objects.ts';
 import { startLxdMember, type LxdMember } from '../../support/lxd-api.ts';
@@ -30,6 +31,7 @@ describe("LXD's API: settings that were written in Muster's own forms", function
   }
   async function declare(spec: object): Promise<void> {
     await member.api.delete(profiles, place, signal);
+    await eventually('the profile to go', 30_000, async () => assert.equal(await readSpec(), undefined));
     const profile = { apiVersion: profiles.apiVersion, kind: profiles.kind, metadata: place, spec };
     await member.api.apply(profiles, profile, { fieldManager: 'test', isForced: true }, signal);
   }
@@ -101,18 +103,30 @@ describe("LXD's API: settings that were written in Muster's own forms", function
     assert.deepEqual(await readSpec(), {});
   });
 
-  it('keeps what it has hidden of a device when the client changes the device', async () => {
+  it('keeps what the server lacks of a device when the client changes or copies the device', async () => {
     const tmpfs = { type: 'disk', disk: { path: '/run', source: 'tmpfs:', size: '1Mi' } };
     await declare({ devices: { eth0: { type: 'nic', nic: { network: 'lan', mtu: 1_400 } }, tmpfs } });
     const { devices } = await read(lxd);
     assert.deepEqual(devices, {
-      eth0: { type: 'nic', network: 'lan' },
-      tmpfs: { type: 'none', 'user.muster.device': 'path=/run size=1Mi source=tmpfs: type=disk' },
+      eth0: { type: 'nic', network: 'lan', 'user.muster.mtu': '1400' },
+      tmpfs: {
+        type: 'none',
+        'user.muster.type': 'disk',
+        'user.muster.path': '/run',
+        'user.muster.size': '1MiB',
+        'user.muster.source': 'tmpfs:',
+      },
     });
     await write({ devices: { ...devices, eth0: { ...devices.eth0, name: 'lan0' } } }, lxd);
     assert.deepEqual((await readSpec())?.devices, {
       eth0: { type: 'nic', nic: { network: 'lan', mtu: 1_400, name: 'lan0' } },
       tmpfs,
+    });
+    await declare({});
+    await write({ devices }, lxd);
+    assert.partialDeepStrictEqual((await readSpec())?.devices, {
+      eth0: { nic: { mtu: 1_400 } },
+      tmpfs: { disk: { source: 'tmpfs:' } },
     });
   });
 
@@ -131,6 +145,9 @@ describe("LXD's API: settings that were written in Muster's own forms", function
   it('answers a filter that it does not understand with an error', async () => {
     const list = (filter: string) => member.send('GET', `/1.0/profiles?filter=${encodeURIComponent(filter)}`);
     assert.deepEqual((await list('name eq absent,default')).metadata, ['/1.0/profiles/default']);
+    assert.deepEqual(await member.call('GET', '/1.0/projects?filter=name+eq+default'), [
+      '/1.0/projects/default',
+    ]);
     const { code, error } = await list('nmae eq default');
     assert.equal(code, 400);
     assert.match(error, /unknown field "nmae"/);

@@ -2,22 +2,27 @@ import assert from 'node:assert/strict';
 import { useTestCluster } from '../../support/cluster.ts';
 import { furnishMuster, writeCases } from '../../support/lxc/list-shown-objects.ts';
 import { createLxdClient, startLxdMember, type LxdClient, type LxdMember } from '../../support/lxd-api.ts';
+import { enableCluster } from '../../support/old-hosts/lxd-cluster.ts';
 import { startOldDaemon, type OldDaemon } from '../../support/old-hosts/old-daemon.ts';
 
 const userAgents = { lxd: 'LXD 5.0.2 (Linux)', incus: 'Incus 6.0.4 (Linux)' };
 
 /** The cases that a server refuses, by their title and its error. */
 const refusals: readonly (readonly [kinds: string, title: RegExp, error: RegExp])[] = [
-  // The keys have passed the validation, and the test has no such storage.
+  // The keys have passed the validation, and the test has no such storage or server.
   ['lxd', /^(lvm\.|volume\.size|source\.)/, /Custom loop file locations/],
   ['lxd', /^ceph/, /Failed to run: ceph|Missing required source/],
+  ['incus', /^acme\./, /Failed to run lego/],
   // The server cannot load the driver here, so it checks no key.
+  ['lxd incus', /^network:/, /OVN/],
   ['lxd', /zfs\./, /Error loading "zfs" module/],
   ['incus', /^(ceph|lvm\.|volume\.|source\.|zfs\.)/, /Required tool .* is missing/],
   // The exceptions in docs/reference/lxd-api/index.md.
   ['lxd', /"acls"/, /Invalid device option "security.acls"/],
   ['lxd incus', /^nfs\./, /Unknown driver/],
   ['lxd', /^ceph\.osd\.pool_size/, /Invalid option/],
+  ['lxd', /^bgp\./, /Invalid network configuration key: bgp/],
+  ['lxd', /^(acme\.|cluster\.healing_threshold)/, /'(acme\.\w+|cluster\.healing_threshold)'.*unknown key/],
 ];
 
 interface Shown {
@@ -48,7 +53,7 @@ const give: Record<string, (server: LxdClient, shown: Shown) => Promise<unknown>
     createAndDelete(server, '/1.0/storage-pools/local/volumes/custom', { config }),
   project: (server, { config }) => createAndDelete(server, '/1.0/projects', { config }),
   server: (server, { config: { 'cluster.https_address': _address, ...config } }) =>
-    server.call('PUT', '/1.0', { config }),
+    server.call('PATCH', '/1.0', { config }),
 };
 
 /** `lxc copy` drops these too. */
@@ -69,10 +74,9 @@ describe("long: LXD and Incus accept what Muster's LXD API shows", function () {
         muster = stack.use(await startLxdMember());
         await furnishMuster(muster);
         const host = cluster().lab.member(1);
-        stack.defer(
-          async () =>
-            void (await cluster().onHost(host, ['sh', '-c', 'ip link del wire0; ip link del lan; :'])),
-        );
+        stack.defer(async () => {
+          await cluster().onHost(host, ['sh', '-c', 'ip link del wire0; ip link del lan; :']);
+        });
         old = stack.use(await startOldDaemon(kind, host));
         await cluster().onHost(host, ['sh', '-ec', 'ip link add wire0 type veth peer name end0']);
         for (const line of [
@@ -90,6 +94,8 @@ describe("long: LXD and Incus accept what Muster's LXD API shows", function () {
         it(`takes each ${table} setting`, async () => {
           const server = createLxdClient(old.socket);
           const problems: string[] = [];
+          // A server outside a cluster crashes on a change of the offline threshold.
+          if (table === 'server') await enableCluster(old);
           for await (const { title, path } of write(muster)) {
             const shown = await muster.send<Shown>('GET', path, undefined, { 'user-agent': userAgent });
             assert.equal(shown.code, 200, `${title}: ${shown.error}`);

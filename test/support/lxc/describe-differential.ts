@@ -93,6 +93,16 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
       });
     }
 
+    it('starts an image that Muster has published and exported', async () => {
+      const [ofOld, ofMuster] = held.sides ?? assert.fail();
+      const file = path.join(ofOld.home, 'gift');
+      const publish = `lxc init box p1; echo kept | lxc file push - p1/root/mark; lxc publish p1 --alias gift; lxc image export gift ${file}; lxc delete p1; lxc image delete gift`;
+      assert.match(await runLine(ofMuster, `set -e; ${publish}`), /^exit 0/);
+      const start =
+        'lxc image import gift.tar.gz --alias gift; lxc launch gift p2; lxc exec p2 -- cat /root/mark; lxc delete --force p2; lxc image delete gift';
+      assert.match(await runLine(ofOld, `set -e; ${start}`), /^exit 0\n[^]*^kept$/m);
+    });
+
     // Incus's client has other commands for snapshots, and muster follows lxc.
     if (kind === 'lxd')
       it('leaves the same files and exit codes with lxc on both servers, and with muster', async () => {
@@ -105,9 +115,10 @@ export function describeDifferential(kind: OldKind, subnet: number): void {
           Array.fromAsync(lines, (line) => runLine(side, buildEffectScript(program, line)));
         const [wanted, withLxc] = await Promise.all([runAll(ofLxd, 'lxc'), runAll(ofMuster, 'lxc')]);
         const withMuster = await runAll(ofMuster, muster);
+        const page = await readFile('docs/coming-from/lxd.md', 'utf8');
         const problems = [
-          ...listNewDifferences(lines, wanted, withLxc, 'lxc'),
-          ...listNewDifferences(lines, wanted, withMuster, 'muster'),
+          ...listNewDifferences(lines, wanted, withLxc, { program: 'lxc', page }),
+          ...listNewDifferences(lines, wanted, withMuster, { program: 'muster', page }),
         ];
         assert(problems.length === 0, problems.join('\n'));
       });

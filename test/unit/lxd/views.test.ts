@@ -41,6 +41,21 @@ describe('lxd/views/config-view', () => {
     assert.deepEqual(object.spec.cloudInit, { userData: 'old' });
   });
 
+  it('applies a key that is set beside its unchanged alias', () => {
+    const shown = { 'security.devlxd': 'true' };
+    const object = write(shown, { ...shown, 'security.guestapi': 'false' });
+    assert.deepEqual(object.spec.security, { guestSocket: false });
+    assert.deepEqual(toLxdConfig(instanceRules, object), { 'security.guestapi': 'false' });
+  });
+
+  it("hides the other instance type's keys, and shows boot.mode to LXD 6.7", () => {
+    const spec = { boot: { firmware: 'BIOS' }, security: { secureBoot: false, nesting: true } };
+    const show = (instanceType: 'container' | 'virtual-machine') =>
+      toLxdConfig({ ...instanceRules, dialect: 'lxd-6.7', instanceType }, { ...empty, spec });
+    assert.deepEqual(show('container'), { 'security.nesting': 'true' });
+    assert.deepEqual(show('virtual-machine'), { 'boot.mode': 'bios' });
+  });
+
   it('ignores an annotation that is not its own', () => {
     for (const text of ['{', '[]', '{"config":{"a":1,"b":[]}}']) {
       const metadata = { name: 'a', annotations: { 'muster.dev/lxd-spellings': text } };
@@ -57,6 +72,7 @@ describe('lxd/views/parse-filter', () => {
     ephemeral: false,
     profiles: ['default'],
     state: null,
+    expanded_config: {},
     config: {
       'user.role': 'a b',
       'limits.cpu': '2',
@@ -85,6 +101,7 @@ describe('lxd/views/parse-filter', () => {
     ['ephemeral eq 0 and status_code eq 103', true],
     ['profiles eq ["default"]', true],
     ['profiles eq []', false],
+    ['expanded_config.l.memory eq 1GiB or expanded_config.u.role eq db', false],
     ['state.status eq Running', false],
     ['update_source.protocol ne simplestreams', true],
   ] as const;
@@ -99,6 +116,7 @@ describe('lxd/views/parse-filter', () => {
   for (const [filter, message] of [
     ['statsu eq Running', /unknown field "statsu"; did you mean/],
     ['name eq other and name.first eq a', /unknown field "name.first"/],
+    ['expanded_config.stauts eq running', /no setting "stauts"/],
     ['config eq a', /not a single value/],
     ['devices.eth0 eq a', /not a single value/],
     ['profiles eq default', /whole list/],

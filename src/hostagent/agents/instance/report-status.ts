@@ -254,11 +254,8 @@ function describeStaleInputs({ inputs, observed }: InstanceReconcileState): Cond
 /** Reports the changes that the running instance does not have. */
 function describeWaiting({ runsWith, spec, state }: InstanceObservation): ConditionText | undefined {
   if (state !== 'Running' || runsWith === undefined || spec === undefined) return undefined;
-  const changes = findChanges(runsWith, spec);
-  const message = describePendingChanges(changes);
-  if (message === undefined) return undefined;
-  if (changes.atNextStart.length === 0) return { status: 'True', reason: 'CloudInitChanged', message };
-  return { status: 'True', reason: 'RestartNeeded', message };
+  const pending = describePendingChanges(findChanges(runsWith, spec));
+  return pending && { status: 'True', ...pending };
 }
 
 /** A disk stays in the pool where it was created, even if the spec now names another. */

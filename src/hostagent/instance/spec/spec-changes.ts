@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec } from '../../device/driver.ts';
+import { roundIdCount } from '../../exec/id-map.ts';
 import { findLiveApplicableSpec } from '../backend/machine-changes.ts';
 import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import type { RuntimeSpec } from '../driver.ts';
@@ -64,6 +65,8 @@ const apiNames: Partial<Record<keyof RuntimeSpec, string>> = {
   cpuModel: "the cluster's cpuBaselines",
 };
 
+const commandHint = 'application (that start fails if the image has no command, as a system image has none)';
+
 export interface SpecChanges {
   readonly hasOtherLimits: boolean;
   readonly unplugged: readonly DeviceSpec[];
@@ -72,6 +75,8 @@ export interface SpecChanges {
   readonly atNextStart: readonly string[];
   /** The names of the changed fields that a restart does not apply. */
   readonly atFirstBoot: readonly string[];
+  /** The container asks for more IDs than it runs with. It cannot start unless its disk has that many. */
+  readonly needsMoreIds: boolean;
 }
 
 /** Compares the effective spec with the defined one. A device with any change is unplugged and plugged in again. */
@@ -85,10 +90,13 @@ export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecCh
   const added = without(wanted.devices, runsWith.devices);
   const staying = without(wanted.devices, added);
   const takenPaths = added.map((device) => findTakenPath(device, staying, runsWith));
+  const needsMoreIds = (wanted.idCount ?? 0) > roundIdCount(runsWith.idCount);
+  const lacksCommand = runsWith.application === undefined && wanted.application?.command === undefined;
+  const isPromised = (field: string): boolean => !isLive(field) && !(field === 'idCount' && needsMoreIds);
   const listChanged = (effect: Effect): readonly string[] =>
     fields
-      .filter((field) => effects[field] === effect && !isLive(field) && isChanged(field))
-      .map((field) => apiNames[field] ?? field);
+      .filter((field) => effects[field] === effect && isPromised(field) && isChanged(field))
+      .map((field) => (field === 'application' && lacksCommand ? commandHint : (apiNames[field] ?? field)));
   const seed = listChanged('atFirstBoot');
   const runsAgain = getsNewCloudInitId(runsWith, wanted);
   return {
@@ -103,6 +111,7 @@ export function findChanges(runsWith: RuntimeSpec, defined: RuntimeSpec): SpecCh
       takenPaths.flatMap((path) => (path === undefined ? [] : `the second mount at ${path}`)),
     ),
     atFirstBoot: runsAgain ? [] : seed,
+    needsMoreIds,
   };
 }
 
@@ -113,17 +122,25 @@ function getsNewCloudInitId(runsWith: RuntimeSpec, wanted: RuntimeSpec): boolean
   return findId(wanted) !== undefined && findId(wanted) !== findId(runsWith);
 }
 
-/** Returns undefined if no change waits. */
+/** Returns the reason and the message for `Prepared`, or undefined if no change waits. */
 export function describePendingChanges({
   atNextStart,
   atFirstBoot,
-}: Pick<SpecChanges, 'atFirstBoot' | 'atNextStart'>): string | undefined {
+  needsMoreIds,
+}: SpecChanges):
+  { readonly reason: 'NotAppliedByRestart' | 'RestartNeeded'; readonly message: string } | undefined {
   const parts = [
     atNextStart.length > 0 && `takes effect at the next start: ${atNextStart.join(', ')}`,
     atFirstBoot.length > 0 &&
       `a restart does not apply ${atFirstBoot.join(', ')}, because cloud-init runs only once: rebuild the instance, or run "cloud-init clean" in it before a restart`,
+    needsMoreIds &&
+      'the next start fails unless the disk was created with that security.idmap.size: lower it, or use "muster copy" to get a disk with more IDs',
   ];
-  return parts.filter((part) => part !== false).join('; ') || undefined;
+  const message = parts.filter((part) => part !== false).join('; ');
+  if (message === '') return undefined;
+  // An InstanceSet restarts a replica for `RestartNeeded`.
+  if (atNextStart.length === 0 || needsMoreIds) return { reason: 'NotAppliedByRestart', message };
+  return { reason: 'RestartNeeded', message };
 }
 
 /** A disk that has grown, or a NIC with a new MTU, is updated without an unplug, because the guest is using it. */

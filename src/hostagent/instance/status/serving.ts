@@ -51,7 +51,7 @@ export function networkRestartRecheckMs(status: Instance['status']): number | un
 }
 
 function needsNoRestart(reason: string | undefined): boolean {
-  return reason === 'Prepared' || reason === 'CloudInitChanged';
+  return reason === 'Prepared' || reason === 'NotAppliedByRestart';
 }
 
 /** Returns why an instance that has served during this run is no longer reachable. */

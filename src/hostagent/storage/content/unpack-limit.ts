@@ -21,11 +21,12 @@ export function withUnpackLimit<T extends { readonly kind: string; readonly imag
 
 /** Runs `unpack` under the file system's own quota, where it has one. The disk of a VM is checked before it is converted. */
 export async function unpackWithinLimit(
-  { compression, maxBytes }: VolumeImage,
+  { compression, hasDiskFile, maxBytes }: VolumeImage,
   limit: (sizeBytes: number | undefined) => Promise<void>,
   unpack: () => Promise<void>,
 ): Promise<void> {
-  if (maxBytes === undefined || compression === 'disk' || !(await tryLimit(limit(maxBytes)))) return unpack();
+  if (maxBytes === undefined || compression === 'disk') return unpack();
+  if (!(await tryLimit(limit(hasDiskFile === true ? 2 * maxBytes : maxBytes)))) return unpack();
   await unpack().catch((cause: unknown) => {
     throw isHostError(cause, 'NoSpace') ? exceedsSize(maxBytes, 'or the pool is full', cause) : cause;
   });

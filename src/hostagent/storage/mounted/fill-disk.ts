@@ -200,7 +200,7 @@ async function unpackThroughScratch(
   await removeDiskIfExists(turn, scratch);
   let disk: Disk;
   try {
-    await unpackFiles(turn, scratch, image, shape);
+    await fillScratch(turn, scratch, image, shape);
     disk = await create(await measureDiskFile(turn, directoryOf(turn, scratch)));
     turn.report('copying the disk of its image');
     await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
@@ -213,6 +213,25 @@ async function unpackThroughScratch(
   }
   await removeDiskIfExists(await listPoolDisks(turn), scratch);
   return disk;
+}
+
+/** A disk that is more than half full does not fit beside its `rootfs.img`. A thick pool gives the second half only then. */
+async function fillScratch(
+  turn: LockedVolumeContext,
+  scratch: string,
+  image: VolumeImage,
+  shape: VolumeShape,
+): Promise<void> {
+  const { capacity } = turn.fileSystems;
+  try {
+    await unpackFiles(turn, scratch, image, shape);
+  } catch (error) {
+    if (image.hasDiskFile !== true || capacity.kind !== 'sizes' || !isHostError(error, 'NoSpace'))
+      throw error;
+    await removeDiskIfExists(await listPoolDisks(turn), scratch);
+    const sizeBytes = 2 * capacity.choose(turn.pool, shape.sizeBytes);
+    await unpackFiles(turn, scratch, image, { ...shape, sizeBytes });
+  }
 }
 
 function unpackInto(

@@ -170,7 +170,7 @@ async function listVolumes(given: Call): Promise<Reply> {
       ({ disk }) => disk?.path === '/' && disk.pool === pool,
     ),
   );
-  const roots = all.flatMap(({ metadata: { name, namespace: project }, spec, status }) => {
+  const roots = all.flatMap(({ metadata: { name, namespace: project, creationTimestamp }, spec, status }) => {
     const path = pathOf(['instances', name], project);
     const type = instanceType(spec);
     const view = {
@@ -181,6 +181,7 @@ async function listVolumes(given: Call): Promise<Reply> {
       config: {},
       location: status?.member ?? '',
       used_by: [path],
+      created_at: creationTimestamp,
     };
     return rooted.has(path) ? [{ ...view, content_type: type === 'container' ? 'filesystem' : 'block' }] : [];
   });

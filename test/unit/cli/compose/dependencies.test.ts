@@ -7,8 +7,10 @@ services:
   checked: { image: x, healthcheck: { test: 'true' } }
   unchecked: { image: x, healthcheck: { test: [NONE] } }
   loop: { image: x, restart: always }
+  once: { image: x, restart: 'no' }
   job: { image: x }
-  debug: { image: x, profiles: [debug] }
+  debug: { image: x, profiles: [debug], depends_on: { plain: { condition: service_completed_successfully } } }
+  off: { image: x, scale: 0, restart: always }
   app: { image: x, depends_on: { job: { condition: service_completed_successfully } } }`;
 
 describe('cli/compose: dependencies and defaults', () => {
@@ -20,10 +22,12 @@ describe('cli/compose: dependencies and defaults', () => {
     ['depends_on: {plain: {condition: service_healthy}}', ['plain'], /HEALTHCHECK is ignored/],
     ['depends_on: {job: {condition: service_completed_successfully}}', ['job']],
     ['depends_on: {loop: {condition: service_completed_successfully}}', ['loop'], /expected to run once/],
+    ['depends_on: [once]', ['once'], /if it fails at once/],
     ['depends_on: [job]', ['job'], /until it has completed/],
     ['depends_on: {plain: {required: false}}', ['plain'], /despite "required: false"/],
     ['depends_on: {debug: {required: false}}', undefined],
     ['depends_on: [debug]', undefined, /debug is skipped or missing/],
+    ['depends_on: ["off"]', undefined, /off is skipped or missing/],
     ['links: ["plain:db"]', ['plain']],
     ['links: [checked]', ['checked'], /links: checked is waited for until it is healthy/],
     ['links: [checked], depends_on: {checked: {condition: service_healthy}}', ['checked']],
@@ -41,6 +45,19 @@ describe('cli/compose: dependencies and defaults', () => {
       objects.find(({ metadata }) => metadata.name === 'job'),
       { spec: { boot: { restartPolicy: 'OnFailure' }, readiness: { command: ['false'] } } },
     );
+  });
+
+  it('refuses services that wait for each other', () =>
+    assert.rejects(
+      compose('services: {a: {image: x, depends_on: [b]}, b: {image: x, links: [a]}}'),
+      /cycle: a, b, a/,
+    ));
+
+  it('notes an alias that links give to two services', async () => {
+    const { notes } = await compose(
+      `${others}\n  a: { image: x, links: ['plain:db'] }\n  b: { image: x, links: ['loop:db'] }`,
+    );
+    assert.match(notes.join('\n'), /"db" in links names several services/);
   });
 
   it('refuses a condition that Compose does not have', () =>

@@ -32,7 +32,7 @@ describe('cli/compose: translateCompose', () => {
     ],
     ['<<: [{user: a, image: other}, {user: b}]', { application: { user: 'a' } }],
     ['stop_grace_period: 1m30s', { boot: { stopSeconds: 90 } }],
-    ['environment: [A=b=c, TAG, UNSET]', { config: { 'environment.A': 'b=c', 'environment.TAG': '16' } }],
+    ['environment: [A=b=c, TAG]', { config: { 'environment.A': 'b=c', 'environment.TAG': '16' } }],
     [
       'environment: {B: 2}, env_file: a.env',
       { config: { 'environment.B': '2' }, envFrom },
@@ -241,6 +241,7 @@ describe('cli/compose: translateCompose', () => {
     ['volumes: ["/dev/ttyUSB0:/dev/ttyUSB0"]', /^volumes: "\/dev\/ttyUSB0" is ignored; add a device/],
     ['volumes: ["/dev/null:/etc/motd"]', /^volumes: "\/dev\/null" is ignored; add a device/],
     ['depends_on: [db]', /^depends_on: db is skipped or missing/],
+    ['environment: [UNSET]', /^environment: "UNSET" has no value/],
     ['ports: [80]', /^ports: 80 is ignored/],
     ['volumes: ["html/x:/srv"]', /^volumes: "html\/x" is ignored/],
     ['environment: {a b: c}', /^environment: .*is not a valid environment variable/],

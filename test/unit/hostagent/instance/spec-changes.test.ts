@@ -16,7 +16,14 @@ const spec: RuntimeSpec = {
   devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic }],
 };
 const narrow = [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] as const;
-const nothing = { hasOtherLimits: false, unplugged: [], plugged: [], atNextStart: [], atFirstBoot: [] };
+const nothing = {
+  hasOtherLimits: false,
+  unplugged: [],
+  plugged: [],
+  atNextStart: [],
+  atFirstBoot: [],
+  needsMoreIds: false,
+};
 
 describe('hostagent/instance/spec/spec-changes', () => {
   const cases: readonly {
@@ -72,10 +79,18 @@ describe('hostagent/instance/spec/spec-changes', () => {
         const changes = findChanges({ ...spec, ...before }, { ...spec, ...after });
         assert.equal(changes.atNextStart.length, Number(isApplied));
         assert.match(
-          describePendingChanges(changes) ?? '',
+          describePendingChanges(changes)?.message ?? '',
           isApplied ? /^takes effect/ : /^a restart does not/,
         );
       });
+  });
+
+  it('asks for no restart that would fail for lack of IDs on the disk', () => {
+    const larger = { ...spec, idCount: 131_072 };
+    const findReason = (from: RuntimeSpec, to: RuntimeSpec) =>
+      describePendingChanges(findChanges(from, to))?.reason;
+    assert.equal(findReason(spec, { ...larger, environment: {} }), 'NotAppliedByRestart');
+    assert.equal(findReason(larger, { ...spec, idCount: 65_536 }), 'RestartNeeded');
   });
 
   it('finds no change after an upgrade from a release with another record format', () => {
