@@ -7,7 +7,7 @@ import { members } from '../api/generated/resources.ts';
 import { formatTable } from '../base/format-table.ts';
 import { suggestValidValues } from '../base/suggest-valid-values.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { reviewMaintenance } from '../runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../workflows/review-maintenance.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { formatJsonOrYaml } from './shared/output.ts';
 

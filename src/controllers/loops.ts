@@ -32,7 +32,7 @@ export const memberLoops = {
   manifests: 'src/manifests/reconcile-manifests.ts',
   /** The BackupSchedules that name this member, and their drills and restores. */
   backups: 'src/daemon/backup/run-backups.ts',
-  'backup baselines': 'src/daemon/backup/expire-histories.ts',
+  'backup baselines': 'src/backup-agent/expire-histories.ts',
   /** Runs `leaderLoops` while this member leads. */
   leader: 'src/daemon/run/lead-cluster.ts',
 } as const;

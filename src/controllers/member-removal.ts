@@ -7,7 +7,7 @@ import { isStrayItem } from '../api/storage/trash.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
-import { dropTrashItem } from '../runtime/drop-trash-item.ts';
+import { dropTrashItem } from '../workflows/drop-trash-item.ts';
 import type { ControllerTools } from './controller.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 

@@ -7,7 +7,7 @@ import {
   type PruneRemovedMembersDeps,
 } from '../reconcilers/prune-removed-members-step.ts';
 import { zoneSerialStep, type ZoneSerialDeps } from '../reconcilers/networkzone/published.ts';
-import { changedDnsZoneKeys } from '../runtime/changed-dns-zone-keys.ts';
+import { changedDnsZoneKeys } from '../workflows/changed-dns-zone-keys.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { enqueueOnMemberAvailability, enqueueOnChange } from './views/wakers.ts';

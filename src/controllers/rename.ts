@@ -8,7 +8,7 @@ import { keyInNamespaceOf } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
 import { planRename, renameSnapshot } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { propagateRename } from '../runtime/propagate-rename.ts';
+import { propagateRename } from '../workflows/propagate-rename.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';

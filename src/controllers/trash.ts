@@ -9,7 +9,7 @@ import { keyOf } from '../api/resource.ts';
 import { nameOrphanedItem, readTrashDiskName, trashFinalizer, isStrayItem } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { dropTrashItem } from '../runtime/drop-trash-item.ts';
+import { dropTrashItem } from '../workflows/drop-trash-item.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import type { Controller, ControllerTools } from './controller.ts';

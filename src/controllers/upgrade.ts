@@ -6,7 +6,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
-import { readUpgradeInputs } from '../runtime/read-upgrade-inputs.ts';
+import { readUpgradeInputs } from '../workflows/read-upgrade-inputs.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';

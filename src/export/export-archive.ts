@@ -15,7 +15,7 @@ import { trimOldestSnapshotSettings, withSnapshotSettings } from '../api/storage
 import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
-import { removeTemporarySnapshots, takeTemporarySnapshot } from '../restore/apply/take-temporary-snapshot.ts';
+import { removeTemporarySnapshots, takeTemporarySnapshot } from './take-temporary-snapshot.ts';
 import { read, type Client } from '../restore/client.ts';
 import { startJob } from '../restore/restore-job.ts';
 import { mergeDiff } from '../runtime/commit.ts';

@@ -6,7 +6,7 @@ import { instances, instanceSets, profiles } from '../api/generated/resources.ts
 import type { Profile } from '../api/generated/profile.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { propagateRename, checkRenameNotDeclared } from '../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../workflows/propagate-rename.ts';
 
 interface Connection {
   readonly clusterApi: ClusterApi;

@@ -16,7 +16,7 @@ import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
-import { checkNotDeclared } from '../../runtime/check-not-declared.ts';
+import { checkNotDeclared } from '../../workflows/check-not-declared.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../api/placement/group-repair.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
-import { reviewMaintenance } from '../../runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../workflows/review-maintenance.ts';
 import { watchListUntil, watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';

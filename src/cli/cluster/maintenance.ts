@@ -7,7 +7,7 @@ import { instances, members } from '../../api/generated/resources.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { reviewMaintenance } from '../../runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../workflows/review-maintenance.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';

@@ -12,7 +12,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { readUpgradeInputs } from '../../runtime/read-upgrade-inputs.ts';
+import { readUpgradeInputs } from '../../workflows/read-upgrade-inputs.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';

@@ -3,7 +3,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { instances, snapshots } from '../../api/generated/resources.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
-import { checkNotDeclared } from '../../runtime/check-not-declared.ts';
+import { checkNotDeclared } from '../../workflows/check-not-declared.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';

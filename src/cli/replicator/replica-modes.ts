@@ -16,7 +16,7 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
-import { deletePartlyFetchedSnapshots } from '../../runtime/delete-partly-fetched-snapshots.ts';
+import { deletePartlyFetchedSnapshots } from '../../workflows/delete-partly-fetched-snapshots.ts';
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';

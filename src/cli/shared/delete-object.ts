@@ -4,7 +4,7 @@ import type { ObjectName, Resource } from '../../api/resource.ts';
 import { formatTruncatedList } from '../../base/format-truncated-list.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { findBlockingUsers, type BlockingUsers } from '../../runtime/find-blocking-users.ts';
+import { findBlockingUsers, type BlockingUsers } from '../../workflows/find-blocking-users.ts';
 import { waitUntilGone, type DeletionLimits } from '../../runtime/wait-until-gone.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 

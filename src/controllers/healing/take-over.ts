@@ -16,7 +16,7 @@ import {
 } from '../../reconcilers/clusterlink/failover.ts';
 import { groupFenceDevices, type FenceGroup } from '../../reconcilers/healing/fence-groups.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { deletePartlyFetchedSnapshots } from '../../runtime/delete-partly-fetched-snapshots.ts';
+import { deletePartlyFetchedSnapshots } from '../../workflows/delete-partly-fetched-snapshots.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { ControllerTools } from '../controller.ts';
 import type { FenceAgents } from './fence-agents.ts';

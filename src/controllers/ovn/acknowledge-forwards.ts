@@ -1,7 +1,7 @@
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import { isOvn, ovnDatabases } from '../../api/network/ovn.ts';
 import { awaitsDrainAckFrom } from '../../api/policy/draining.ts';
-import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
+import { acknowledgeForward } from '../../workflows/acknowledge-forward.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { OvnControllerContext } from './ovn-controller-context.ts';
 import type { OvsdbConnection } from './ovsdb-connection.ts';

@@ -30,7 +30,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { runWhileLeading } from '../../runtime/leader-run.ts';
 import { createEventRecorder } from '../../runtime/record-event.ts';
-import { expireHistories } from '../backup/expire-histories.ts';
+import { expireHistories } from '../../backup-agent/expire-histories.ts';
 import { runBackups } from '../backup/run-backups.ts';
 import { applyOwnManifests } from './apply-own-manifests.ts';
 import { migrateOnFeatureLevelRise } from './migrate-on-feature-level-rise.ts';

@@ -29,8 +29,8 @@ import { formatReplicators } from '../../subresources/metrics/format-replicators
 import { formatUsage } from '../../subresources/metrics/format-usage.ts';
 import { createBackupRoute } from '../backup/backup-route.ts';
 import { createEndpointFinder } from '../backup/find-endpoint.ts';
-import { createRestoreSubresources } from '../backup/receive-own-disk.ts';
-import { createOwnDiskSender } from '../backup/send-own-disk.ts';
+import { createRestoreSubresources } from '../../backup-agent/receive-own-disk.ts';
+import { createOwnDiskSender } from '../../backup-agent/send-own-disk.ts';
 import { createWebhookRoute } from '../git/webhook-route.ts';
 import { buildAuditLogOptions } from './audit-options.ts';
 import type { MemberContext } from './member-context.ts';

@@ -6,7 +6,7 @@ import { awaitsDrainAckFrom } from '../../api/policy/draining.ts';
 import { networkForwards } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { formatTruncatedList } from '../../base/format-truncated-list.ts';
-import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
+import { acknowledgeForward } from '../../workflows/acknowledge-forward.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools } from '../shared/agent-tools.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';

@@ -11,7 +11,7 @@ import { members as memberResource, networkZones as resource } from '../../api/g
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { buildZoneContent, zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { keyOf } from '../../api/resource.ts';
-import { changedDnsZoneKeys } from '../../runtime/changed-dns-zone-keys.ts';
+import { changedDnsZoneKeys } from '../../workflows/changed-dns-zone-keys.ts';
 import { debouncedKeys, mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import { commitDraft } from '../shared/agent-tools.ts';

@@ -5,7 +5,7 @@ import { nameDiskOf, volumeName } from '../../api/storage/disk-names.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { wasTrashedBySameHealing } from '../../api/storage/trash-companions.ts';
 import { isStrayItem, readManifest } from '../../api/storage/trash.ts';
-import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
+import { dropTrashItem } from '../../workflows/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import type { AgentTools } from '../shared/agent-tools.ts';

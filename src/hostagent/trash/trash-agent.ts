@@ -6,7 +6,7 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { erasingReason, readTrashDiskName, trashFinalizer, isStrayItem } from '../../api/storage/trash.ts';
 import { nowLowerBound } from '../../base/clock.ts';
-import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
+import { dropTrashItem } from '../../workflows/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, commitStatus, setAgentCondition, type AgentTools } from '../shared/agent-tools.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../api/storage/trash-drops.ts';
 import { readTrashDiskName } from '../../api/storage/trash.ts';
 import { KeyedMutex } from '../../base/keyed-mutex.ts';
-import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
+import { dropTrashItem } from '../../workflows/drop-trash-item.ts';
 import { type AgentTools, uidOf } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { namespaceOfVolume } from '../shared/instance-names.ts';

@@ -9,7 +9,7 @@ import { commitDraft, setAgentCondition, type AgentTools, type Reconcile } from 
 import type { RecordStore } from '../shared/record-store.ts';
 import type { PackageAndPowerControl } from './host-system.ts';
 import { planUpdate, type UpdateRecord } from './plan-update.ts';
-import { readUpgradeInputs } from '../../runtime/read-upgrade-inputs.ts';
+import { readUpgradeInputs } from '../../workflows/read-upgrade-inputs.ts';
 
 export interface UpdateAgentDeps extends AgentTools {
   readonly members: Pick<Informer<Member>, 'get'>;

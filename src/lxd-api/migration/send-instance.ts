@@ -8,10 +8,7 @@ import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { withSnapshotSettings } from '../../api/storage/snapshot-settings.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { toLxdSnapshot, toLxdStatus } from '../../lxd/views/instance-view.ts';
-import {
-  removeTemporarySnapshots,
-  takeTemporarySnapshot,
-} from '../../restore/apply/take-temporary-snapshot.ts';
+import { removeTemporarySnapshots, takeTemporarySnapshot } from '../../export/take-temporary-snapshot.ts';
 import { startJob } from '../../restore/restore-job.ts';
 import { withQuery } from '../../runtime/request.ts';
 import type { Body } from '../body.ts';

@@ -12,7 +12,7 @@ import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { toLxdConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues, withVerbatimValues } from '../../lxd/views/spellings.ts';
-import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../workflows/propagate-rename.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';

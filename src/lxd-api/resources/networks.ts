@@ -10,7 +10,7 @@ import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
-import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../workflows/propagate-rename.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import { waitForCondition, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';

@@ -34,7 +34,7 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { propagateRename, checkRenameNotDeclared } from '../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../workflows/propagate-rename.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { presentEmptyDefaultProfile } from '../instances/first-profile.ts';

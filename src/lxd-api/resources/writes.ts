@@ -9,7 +9,7 @@ import { createOperation, followOperation } from '../instances/follow.ts';
 import { changeObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { waitUntil } from '../../runtime/wait-for.ts';
-import { findBlockingUsers, type BlockingUsers } from '../../runtime/find-blocking-users.ts';
+import { findBlockingUsers, type BlockingUsers } from '../../workflows/find-blocking-users.ts';
 import { waitUntilGone } from '../../runtime/wait-until-gone.ts';
 
 /** Builds an object in the project's namespace, or a cluster-scoped one. */

@@ -11,7 +11,7 @@ import type { Store } from '../../consensus/store/store.ts';
 import { isAborted, pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { createChangeWaiter, type ChangeWaiter } from '../../runtime/create-change-waiter.ts';
-import { fieldManager } from '../../runtime/propagate-rename.ts';
+import { fieldManager } from '../../workflows/propagate-rename.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import { renameReferences, type RenamingDeps } from './rename-references.ts';

@@ -6,7 +6,7 @@ import { keyOf } from '../../api/resource.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { propagateRenameOnce, fieldManager } from '../../runtime/propagate-rename.ts';
+import { propagateRenameOnce, fieldManager } from '../../workflows/propagate-rename.ts';
 
 export interface RenamingDeps {
   /** Authenticates as a controller. */

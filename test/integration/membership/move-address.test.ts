@@ -8,7 +8,7 @@ import { isTrue } from '../../../src/api/conditions.ts';
 import type { MemberStatus } from '../../../src/api/generated/member.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
-import { readUpgradeInputs } from '../../../src/runtime/read-upgrade-inputs.ts';
+import { readUpgradeInputs } from '../../../src/workflows/read-upgrade-inputs.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';

@@ -9,7 +9,7 @@ import type { StoredFile } from '../../../src/backup/backup-index.ts';
 import type { DiskWarning } from '../../../src/backup/backup-writer.ts';
 import { openDirectoryStore } from '../../../src/backup/directory-store.ts';
 import { Repository } from '../../../src/backup/restic/repository.ts';
-import { saveDiskIncrementally } from '../../../src/daemon/backup/save-disk-incrementally.ts';
+import { saveDiskIncrementally } from '../../../src/backup-agent/save-disk-incrementally.ts';
 import type { SnapshotRef } from '../../../src/hostagent/storage/driver.ts';
 import type { ChangeTrackedSnapshot } from '../../../src/hostagent/storage/change-tracked-snapshot.ts';
 import type { TransferEnd } from './transfer-contract.ts';

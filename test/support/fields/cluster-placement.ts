@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
 import { instances, members, storagePools } from '../../../src/api/generated/resources.ts';
 import { allocatableOf } from '../../../src/api/placement/allocatable.ts';
-import { reviewMaintenance } from '../../../src/runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../../src/workflows/review-maintenance.ts';
 import type { FieldCase, GoodValue, Subject, World } from './field-case.ts';
 import { describeCondition, launchOn, moveTo, setCluster, tryPlacing } from './world.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { identifyProcess, sendSignal } from '../../../scripts/lab/processes.ts';
 import { clusters, instances, members } from '../../../src/api/generated/resources.ts';
 import { clusterName } from '../../../src/api/names.ts';
-import { reviewMaintenance } from '../../../src/runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../../src/workflows/review-maintenance.ts';
 import { eventually } from '../eventually.ts';
 import type { Subject, World } from './field-case.ts';
 import { describeCondition, launchOn, setCluster } from './world.ts';

@@ -7,7 +7,7 @@ import {
   members,
 } from '../../../src/api/generated/resources.ts';
 import { systemNamespace } from '../../../src/api/names.ts';
-import { reviewMaintenance } from '../../../src/runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../../src/workflows/review-maintenance.ts';
 import { createKey } from '../clusters/pre-shared-keys.ts';
 import type { Subject, World } from './field-case.ts';
 import {

@@ -12,7 +12,7 @@ import { buildControllerInformers } from '../../../src/controllers/informers.ts'
 import { createReferences } from '../../../src/controllers/views/references.ts';
 import { keyOfObject } from '../../../src/manifests/object-ref.ts';
 import { indexNeeds } from '../../../src/plan/prune/list-needs.ts';
-import { findBlockingUsers } from '../../../src/runtime/find-blocking-users.ts';
+import { findBlockingUsers } from '../../../src/workflows/find-blocking-users.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { InformerCache } from '../../support/controllers/informer-cache.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';

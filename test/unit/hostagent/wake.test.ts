@@ -10,7 +10,7 @@ import { createInformers, type AgentInformers } from '../../../src/hostagent/sha
 import { createDnsNamesLoop } from '../../../src/hostagent/loops/directory-loop.ts';
 import { networkKeysForPolicyChanges } from '../../../src/hostagent/network/follow-policies.ts';
 import type { NicOwner } from '../../../src/hostagent/network/policies.ts';
-import { changedDnsZoneKeys } from '../../../src/runtime/changed-dns-zone-keys.ts';
+import { changedDnsZoneKeys } from '../../../src/workflows/changed-dns-zone-keys.ts';
 import type { KeyStream } from '../../../src/runtime/key-stream.ts';
 import {
   buildCondition,

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../api/meta.ts';
 import { defaultClusterGroup } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
-import { propagateRename, checkRenameNotDeclared } from '../../../runtime/propagate-rename.ts';
+import { propagateRename, checkRenameNotDeclared } from '../../../workflows/propagate-rename.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';

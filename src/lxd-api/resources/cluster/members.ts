@@ -18,7 +18,7 @@ import { keyOf } from '../../../api/resource.ts';
 import { memberForm } from '../../../lxd/forms/cluster-forms.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { toLxdConfig, writeConfig } from '../../../lxd/views/config-view.ts';
-import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
+import { reviewMaintenance } from '../../../workflows/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
 import { isQueryFlagSet, pathOf, replyWithList } from '../../collection.ts';
 import { diskTimeoutMs } from '../../instances/follow.ts';

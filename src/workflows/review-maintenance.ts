@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
 import { maintenanceReviews } from '../api/generated/resources.ts';
-import { waitUntil } from './wait-for.ts';
-import type { Waiter } from './watch-until.ts';
+import { waitUntil } from '../runtime/wait-for.ts';
+import type { Waiter } from '../runtime/watch-until.ts';
 
 const answerMs = 60_000;
 

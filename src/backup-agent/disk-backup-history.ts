@@ -1,8 +1,8 @@
 import { mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseJson } from '../../base/json-object.ts';
-import { replaceFile } from '../../base/replace-file.ts';
-import { listDirectory } from '../../hostagent/exec/list-directory.ts';
+import { parseJson } from '../base/json-object.ts';
+import { replaceFile } from '../base/replace-file.ts';
+import { listDirectory } from '../hostagent/exec/list-directory.ts';
 
 /** What a member remembers of one schedule's last backup of one disk. Without it, the next backup reads everything. */
 export interface LastBackup {

@@ -1,16 +1,16 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import type { KnownRange } from '../../api/storage/known-range.ts';
-import type { BackupDirectory } from '../../backup/backup-directory.ts';
-import { nameSubject } from '../../backup/backup-index.ts';
-import type { Clock } from '../../base/clock.ts';
-import { createDeadline } from '../../base/deadline.ts';
-import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
-import { parseTar } from '../../base/tar/plain-files.ts';
-import { parseImageMetadata } from '../../hostagent/image/image-metadata.ts';
-import { findDiskInArchive } from '../../hostagent/storage/content/split-disk-archive.ts';
-import type { OfferedDisk } from '../../hostagent/storage/offered-disks.ts';
-import type { DiskOrder } from '../../restore/sources/stream-disk.ts';
+import type { KnownRange } from '../api/storage/known-range.ts';
+import type { BackupDirectory } from '../backup/backup-directory.ts';
+import { nameSubject } from '../backup/backup-index.ts';
+import type { Clock } from '../base/clock.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { createByteReader, readSome } from '../base/tar/byte-reader.ts';
+import { parseTar } from '../base/tar/plain-files.ts';
+import { parseImageMetadata } from '../hostagent/image/image-metadata.ts';
+import { findDiskInArchive } from '../hostagent/storage/content/split-disk-archive.ts';
+import type { OfferedDisk } from '../hostagent/storage/offered-disks.ts';
+import type { DiskOrder } from '../restore/sources/stream-disk.ts';
 
 const stallMs = 15 * 60_000;
 

@@ -2,7 +2,7 @@ import { isApiError } from '../api/api-error.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
 import { networkForwards } from '../api/generated/resources.ts';
 import { defaultNamespace } from '../api/names.ts';
-import type { ClusterWriter } from './cluster-api.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
 
 /**
  * Reports that the members have applied this revision of the forward. The patch has no resourceVersion, so that members do

@@ -1,21 +1,17 @@
-import { hasFeature } from '../../api/cluster/features.ts';
-import { clusters } from '../../api/generated/resources.ts';
-import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { clusterName, defaultNamespace } from '../../api/names.ts';
-import { nameResticFile } from '../../backup/backup-index.ts';
-import { canJail } from '../../backup/jail.ts';
-import {
-  saveContent,
-  type SavedContent,
-  type SaveProgressOptions,
-} from '../../backup/restic/save-content.ts';
-import type { Clock } from '../../base/clock.ts';
-import type { Host } from '../../hostagent/host/host.ts';
-import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
-import { findVolumePool } from '../../hostagent/host/find-volume-pool.ts';
-import { estimateSize } from '../../hostagent/storage/transfer/transfer-progress.ts';
-import type { VolumeSource } from '../../hostagent/storage/transfer/volume-transfer.ts';
-import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { hasFeature } from '../api/cluster/features.ts';
+import { clusters } from '../api/generated/resources.ts';
+import type { Snapshot } from '../api/generated/snapshot.ts';
+import { clusterName, defaultNamespace } from '../api/names.ts';
+import { nameResticFile } from '../backup/backup-index.ts';
+import { canJail } from '../backup/jail.ts';
+import { saveContent, type SavedContent, type SaveProgressOptions } from '../backup/restic/save-content.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Host } from '../hostagent/host/host.ts';
+import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
+import { findVolumePool } from '../hostagent/host/find-volume-pool.ts';
+import { estimateSize } from '../hostagent/storage/transfer/transfer-progress.ts';
+import type { VolumeSource } from '../hostagent/storage/transfer/volume-transfer.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { type IncrementalSaveRequest, saveDiskIncrementally } from './save-disk-incrementally.ts';
 
 interface SavingDeps {

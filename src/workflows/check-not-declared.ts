@@ -4,7 +4,7 @@ import { declaredElsewhereCause, findCause } from '../api/declared/refusals.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { manifestAnnotation } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
-import type { ClusterWriter } from './cluster-api.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
 
 export interface PlannedWrite {
   readonly resource: Resource<KubernetesObject>;

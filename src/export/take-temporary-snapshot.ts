@@ -1,19 +1,19 @@
 import { randomBytes } from 'node:crypto';
-import { apiError } from '../../api/api-error.ts';
-import { buildCapture } from '../../api/capture/build-capture.ts';
-import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
-import { findCondition } from '../../api/conditions.ts';
-import { snapshots } from '../../api/generated/resources.ts';
-import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { systemClock, nowUpperBound } from '../../base/clock.ts';
-import { describeState, isReady, waitUntil } from '../client.ts';
+import { apiError } from '../api/api-error.ts';
+import { buildCapture } from '../api/capture/build-capture.ts';
+import { evaluateCapture } from '../api/capture/evaluate-capture.ts';
+import { findCondition } from '../api/conditions.ts';
+import { snapshots } from '../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
+import { systemClock, nowUpperBound } from '../base/clock.ts';
+import { describeState, isReady, waitUntil } from '../restore/client.ts';
 import {
   createWithRestoreMarker,
   ignoreCancellation,
   listCreatedOrClaimedObjects,
   remove,
   type RestoreJob,
-} from '../restore-job.ts';
+} from '../restore/restore-job.ts';
 
 /** Takes the snapshot from which a disk in use is read. */
 export async function takeTemporarySnapshot(

@@ -9,7 +9,7 @@ import { listReferringKinds } from '../api/references/find-references.ts';
 import { isBlocking, listHeld } from '../api/references/list-held.ts';
 import { keyOf, type Resource } from '../api/resource.ts';
 import { formatTruncatedList } from '../base/format-truncated-list.ts';
-import type { Waiter } from './watch-until.ts';
+import type { Waiter } from '../runtime/watch-until.ts';
 
 export interface BlockingUsers {
   /** Those that the caller may list, instances first. Empty if only the object's condition InUse reports users. */

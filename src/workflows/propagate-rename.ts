@@ -11,8 +11,8 @@ import {
 import type { Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { checkNotDeclared, type PlannedWrite } from './check-not-declared.ts';
-import type { ClusterApi } from './cluster-api.ts';
-import { commit, mergeDiff } from './commit.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { commit, mergeDiff } from '../runtime/commit.ts';
 
 type Writer = Pick<ClusterApi, 'list' | 'mergePatch'>;
 

@@ -1,21 +1,21 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 
-import type { StoredFile } from '../../backup/backup-index.ts';
-import type { Chunks } from '../../backup/backup-store.ts';
-import type { DiskWarning } from '../../backup/backup-writer.ts';
-import { addHeaderToChecksum } from '../../backup/pieces-checksum.ts';
-import type { Repository } from '../../backup/restic/repository.ts';
+import type { StoredFile } from '../backup/backup-index.ts';
+import type { Chunks } from '../backup/backup-store.ts';
+import type { DiskWarning } from '../backup/backup-writer.ts';
+import { addHeaderToChecksum } from '../backup/pieces-checksum.ts';
+import type { Repository } from '../backup/restic/repository.ts';
 import {
   maxHeadBytes,
   type SaveContentRequest,
   type SaveProgressOptions,
-} from '../../backup/restic/save-content.ts';
-import { describeError } from '../../base/describe-error.ts';
-import { sha256Hex } from '../../base/sha256-hex.ts';
-import { splitLines } from '../../base/split-lines.ts';
-import { piecesProgram } from '../../hostagent/exec/disk-program.ts';
-import { type ChangeTrackedSnapshot, nameBaseline } from '../../hostagent/storage/change-tracked-snapshot.ts';
+} from '../backup/restic/save-content.ts';
+import { describeError } from '../base/describe-error.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
+import { splitLines } from '../base/split-lines.ts';
+import { piecesProgram } from '../hostagent/exec/disk-program.ts';
+import { type ChangeTrackedSnapshot, nameBaseline } from '../hostagent/storage/change-tracked-snapshot.ts';
 import { DiskBackupHistory, type LastBackup } from './disk-backup-history.ts';
 
 export interface IncrementalSaveRequest

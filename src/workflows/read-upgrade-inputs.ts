@@ -3,7 +3,7 @@ import { listJoinedMembers } from '../api/cluster/member-state.ts';
 import { findShutdown } from '../api/cluster/shutdown.ts';
 import { cephClusters, clusters, members, storagePools } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import type { ClusterReader } from './cluster-api.ts';
+import type { ClusterReader } from '../runtime/cluster-api.ts';
 
 /** Reads from the API rather than a cache, because the result decides whether a host is taken down. */
 export async function readUpgradeInputs(

@@ -1,7 +1,7 @@
 import { trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
-import type { ClusterWriter } from './cluster-api.ts';
-import type { EventRecorder } from './record-event.ts';
+import type { ClusterWriter } from '../runtime/cluster-api.ts';
+import type { EventRecorder } from '../runtime/record-event.ts';
 
 interface DropDeps {
   readonly clusterApi: Pick<ClusterWriter, 'delete'>;

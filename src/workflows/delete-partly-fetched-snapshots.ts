@@ -1,5 +1,5 @@
 import { snapshots } from '../api/generated/resources.ts';
-import type { ClusterApi } from './cluster-api.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 
 /**
  * For a promotion: deletes the snapshots still being fetched from the former primary. They can never be applied, and would

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 
-import { backupSchedules } from '../../api/generated/resources.ts';
-import type { Clock } from '../../base/clock.ts';
-import { describeError } from '../../base/describe-error.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Host } from '../../hostagent/host/host.ts';
-import { createRecordStore } from '../../hostagent/shared/record-store.ts';
-import { locatePool } from '../../hostagent/storage/locate-pool.ts';
-import type { PoolRecord } from '../../hostagent/storage/pool-agent.ts';
-import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { backupSchedules } from '../api/generated/resources.ts';
+import type { Clock } from '../base/clock.ts';
+import { describeError } from '../base/describe-error.ts';
+import type { Logger } from '../base/logger.ts';
+import type { Host } from '../hostagent/host/host.ts';
+import { createRecordStore } from '../hostagent/shared/record-store.ts';
+import { locatePool } from '../hostagent/storage/locate-pool.ts';
+import type { PoolRecord } from '../hostagent/storage/pool-agent.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { DiskBackupHistory } from './disk-backup-history.ts';
 
 interface ExpiryDeps {

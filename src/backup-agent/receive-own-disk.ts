@@ -1,34 +1,34 @@
 import { once } from 'node:events';
 import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { apiError } from '../../api/api-error.ts';
-import type { BackupRestore } from '../../api/generated/backup-restore.ts';
-import { backupRestores, backupSchedules } from '../../api/generated/resources.ts';
-import { musterGroup } from '../../api/meta.ts';
-import { controllersGroup } from '../../api/names.ts';
-import { resourcePath } from '../../api/resource.ts';
+import { apiError } from '../api/api-error.ts';
+import type { BackupRestore } from '../api/generated/backup-restore.ts';
+import { backupRestores, backupSchedules } from '../api/generated/resources.ts';
+import { musterGroup } from '../api/meta.ts';
+import { controllersGroup } from '../api/names.ts';
+import { resourcePath } from '../api/resource.ts';
 import type {
   StreamedSubresource,
   SubresourceRequest,
-} from '../../apiserver/subresources/streamed-subresource.ts';
-import { BackupDirectory } from '../../backup/backup-directory.ts';
-import type { BackupStore } from '../../backup/backup-store.ts';
-import { createDirectoryProbe } from '../../backup/directory-probe.ts';
+} from '../apiserver/subresources/streamed-subresource.ts';
+import { BackupDirectory } from '../backup/backup-directory.ts';
+import type { BackupStore } from '../backup/backup-store.ts';
+import { createDirectoryProbe } from '../backup/directory-probe.ts';
 import {
   chooseStore,
   openBackupDestination,
   readScheduleKey,
   type DestinationDeps,
-} from '../../backup/open-backup-destination.ts';
-import { requireMemberEndpoint, type DiskStreamDeps } from '../../backup/open-content.ts';
-import { answerRelayedRequest, openRelayedStore } from '../../backup/relayed-store.ts';
-import { createDeadline } from '../../base/deadline.ts';
-import { describeError } from '../../base/describe-error.ts';
-import { raceWithAbort } from '../../base/race-with-abort.ts';
-import { repeat } from '../../base/repeat.ts';
-import type { DiskOrder, DiskRestoreStatusLine } from '../../restore/sources/stream-disk.ts';
-import { retryDuringElection } from '../../runtime/retry-during-election.ts';
-import { requireStarted } from '../../subresources/forward-request.ts';
+} from '../backup/open-backup-destination.ts';
+import { requireMemberEndpoint, type DiskStreamDeps } from '../backup/open-content.ts';
+import { answerRelayedRequest, openRelayedStore } from '../backup/relayed-store.ts';
+import { createDeadline } from '../base/deadline.ts';
+import { describeError } from '../base/describe-error.ts';
+import { raceWithAbort } from '../base/race-with-abort.ts';
+import { repeat } from '../base/repeat.ts';
+import type { DiskOrder, DiskRestoreStatusLine } from '../restore/sources/stream-disk.ts';
+import { retryDuringElection } from '../runtime/retry-during-election.ts';
+import { requireStarted } from '../subresources/forward-request.ts';
 import { openOfferedDisk } from './open-offered-disk.ts';
 import type { SendingDeps } from './send-own-disk.ts';
 
