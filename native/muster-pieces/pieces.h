@@ -12,7 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define TAR_BLOCK 512
+#include "../shared/tar-header.h"
+
 /* A larger file is cut into windows of this size. */
 #define WINDOW_BYTES ((int64_t)4 << 20)
 #define FINGERPRINT_BYTES 16

@@ -1,6 +1,7 @@
 /* Packs and unpacks POSIX tar archives. Anything but files, directories and links is skipped. */
 #include "session.h"
 #include "files.h"
+#include "../shared/tar-header.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,16 +15,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOCK_BYTES 512
 /* The size limit of an extended header, which holds a name and other records. Paths are shorter. */
 #define MOST_RECORD_BYTES 65536
-
-struct header {
-	char name[100], mode[8], user[8], group[8], size[12], time[12], sum[8], type, link[100];
-	char magic[6], version[2], user_name[32], group_name[32], major[8], minor[8], prefix[155], rest[12];
-};
-
-_Static_assert(sizeof(struct header) == BLOCK_BYTES, "a header fills a block");
+#define MOST_OCTAL 077777777777
 
 struct entry {
 	char name[PATH_MAX], link[PATH_MAX];
@@ -31,86 +25,39 @@ struct entry {
 	int64_t size, user, group;
 };
 
-static unsigned sum_of(const struct header *header)
-{
-	const unsigned char *bytes = (const unsigned char *)header;
-	unsigned sum = 0;
-	for (size_t i = 0; i < BLOCK_BYTES; i++)
-		sum += i >= offsetof(struct header, sum) && i < offsetof(struct header, type) ? ' ' : bytes[i];
-	return sum;
-}
-
 static size_t padding_of(int64_t size)
 {
-	return (size_t)(-size & (BLOCK_BYTES - 1));
+	return (size_t)(-size & (TAR_BLOCK - 1));
 }
 
 /* --- Writing ----------------------------------------------------------------------------------------- */
 
 static bool write_padding(int64_t size)
 {
-	static const char zeros[BLOCK_BYTES];
+	static const char zeros[TAR_BLOCK];
 	return write_all(1, zeros, padding_of(size));
-}
-
-static bool write_header(char type, const char *name, const char *link, const struct stat *found, int64_t size)
-{
-	struct header header = {.type = type, .magic = "ustar", .version = {'0', '0'}};
-	char field[32];
-	memcpy(header.name, name, strnlen(name, sizeof header.name));
-	memcpy(header.link, link, strnlen(link, sizeof header.link));
-	/* Numbers that are too large for their field are in a preceding pax record. */
-	snprintf(header.mode, sizeof header.mode, "%07o", found->st_mode & 07777);
-	snprintf(field, sizeof field, "%07o", found->st_uid & 07777777);
-	memcpy(header.user, field, sizeof header.user);
-	snprintf(field, sizeof field, "%07o", found->st_gid & 07777777);
-	memcpy(header.group, field, sizeof header.group);
-	snprintf(field, sizeof field, "%011llo", (unsigned long long)size & 077777777777);
-	memcpy(header.size, field, sizeof header.size);
-	snprintf(field, sizeof field, "%011llo", (unsigned long long)found->st_mtime & 077777777777);
-	memcpy(header.time, field, sizeof header.time);
-	snprintf(header.sum, sizeof header.sum, "%06o", sum_of(&header));
-	return write_all(1, &header, sizeof header);
-}
-
-/* "LENGTH key=value\n", where the length counts itself. */
-static size_t add_record(char *records, size_t length, const char *key, const char *value)
-{
-	size_t rest = strlen(key) + strlen(value) + 3, whole = rest + 1;
-	while (whole != rest + (size_t)snprintf(NULL, 0, "%zu", whole))
-		whole++;
-	return length + (size_t)sprintf(records + length, "%zu %s=%s\n", whole, key, value);
 }
 
 static bool write_entry(char type, const char *name, const char *link, const struct stat *found, int64_t size)
 {
-	static char records[2 * PATH_MAX + 256];
-	size_t length = 0;
-	char number[32];
-	if (strlen(name) > 100)
-		length = add_record(records, length, "path", name);
-	if (strlen(link) > 100)
-		length = add_record(records, length, "linkpath", link);
-	if (size > 077777777777) {
-		snprintf(number, sizeof number, "%lld", (long long)size);
-		length = add_record(records, length, "size", number);
-	}
-	if (found->st_uid > 07777777 || found->st_gid > 07777777) {
-		snprintf(number, sizeof number, "%u", found->st_uid);
-		length = add_record(records, length, "uid", number);
-		snprintf(number, sizeof number, "%u", found->st_gid);
-		length = add_record(records, length, "gid", number);
-	}
-	if (length > 0 && !(write_header('x', "records", "", found, (int64_t)length) && write_all(1, records, length) &&
-			    write_padding((int64_t)length)))
-		return false;
-	return write_header(type, name, link, found, size);
+	static unsigned char bytes[2 * PATH_MAX + 4 * TAR_BLOCK];
+	struct tar_writer writer = {.bytes = bytes, .capacity = sizeof bytes, .is_strict = true};
+	tar_set_name(&writer, type, name);
+	tar_set_link(&writer, link);
+	/* The client accepts neither a binary size nor a record for the time. */
+	if (size > MOST_OCTAL)
+		tar_add_number(&writer, "size", size);
+	tar_set_owner(&writer, found->st_mode, found->st_uid, found->st_gid);
+	tar_set_mtime(&writer, found->st_mtime & MOST_OCTAL, 0);
+	size_t length = tar_finish(&writer, size & MOST_OCTAL);
+	errno = ENAMETOOLONG;
+	return length > 0 && write_all(1, bytes, length);
 }
 
 /* Writes exactly the announced number of bytes, even if the file changes meanwhile. */
 static bool write_content(int fd, int64_t size)
 {
-	static char chunk[BLOCK_BYTES * 128];
+	static char chunk[TAR_BLOCK * 128];
 	for (int64_t left = size; left > 0;) {
 		size_t wanted = left < (int64_t)sizeof chunk ? (size_t)left : sizeof chunk;
 		ssize_t length = read_full(fd, chunk, wanted);
@@ -185,7 +132,7 @@ static int pack_entry(int parent, const char *file, char *name)
 
 int pack(const char *path)
 {
-	static const char end[2 * BLOCK_BYTES];
+	static const char end[2 * TAR_BLOCK];
 	char name[PATH_MAX + 2], *real;
 	const char *last;
 	struct stat found;
@@ -227,7 +174,7 @@ static int64_t read_number(const char *field, size_t length)
 
 static bool skip(int64_t size)
 {
-	static char chunk[BLOCK_BYTES * 128];
+	static char chunk[TAR_BLOCK * 128];
 	for (uint64_t left = (uint64_t)size + padding_of(size); left > 0;) {
 		size_t wanted = left < sizeof chunk ? (size_t)left : sizeof chunk;
 		if (read_full(0, chunk, wanted) != (ssize_t)wanted)
@@ -252,7 +199,7 @@ static bool read_records(char type, int64_t size, struct entry *entry)
 	static char records[MOST_RECORD_BYTES + 1];
 	char *end, *value;
 	if (size < 0 || size > MOST_RECORD_BYTES || read_full(0, records, (size_t)size) != size ||
-	    read_full(0, (char[BLOCK_BYTES]){0}, padding_of(size)) != (ssize_t)padding_of(size))
+	    read_full(0, (char[TAR_BLOCK]){0}, padding_of(size)) != (ssize_t)padding_of(size))
 		return false;
 	records[size] = '\0';
 	if (type == 'L' || type == 'K')
@@ -289,7 +236,7 @@ static bool is_below(const char *name)
 
 static int unpack_file(const char *name, mode_t mode, int64_t size)
 {
-	static char chunk[BLOCK_BYTES * 128];
+	static char chunk[TAR_BLOCK * 128];
 	int error = 0, fd;
 	if (unlink(name) < 0 && errno != ENOENT)
 		return errno;
@@ -313,7 +260,7 @@ static int unpack_file(const char *name, mode_t mode, int64_t size)
 	return error;
 }
 
-static int unpack_entry(const struct header *header, struct entry *entry)
+static int unpack_entry(const struct tar_header *header, struct entry *entry)
 {
 	mode_t mode = (mode_t)read_number(header->mode, sizeof header->mode) & 07777;
 	size_t length = strlen(entry->name);
@@ -345,11 +292,11 @@ static int unpack_entry(const struct header *header, struct entry *entry)
 }
 
 /* An ID from the archive is skipped if it cannot be set, as in LXD. Failing to set `user` or `group` is an error. */
-static int own_entry(const struct header *header, const struct entry *entry, const char *user, const char *group)
+static int own_entry(const struct tar_header *header, const struct entry *entry, const char *user, const char *group)
 {
 	const char *name = entry->name;
-	uid_t uid = (uid_t)(entry->user != 0 ? entry->user : read_number(header->user, sizeof header->user));
-	gid_t gid = (gid_t)(entry->group != 0 ? entry->group : read_number(header->group, sizeof header->group));
+	uid_t uid = (uid_t)(entry->user != 0 ? entry->user : read_number(header->uid, sizeof header->uid));
+	gid_t gid = (gid_t)(entry->group != 0 ? entry->group : read_number(header->gid, sizeof header->gid));
 	struct stat found;
 	if (user != NULL)
 		uid = (uid_t)strtoul(user, NULL, 10);
@@ -369,22 +316,22 @@ static int own_entry(const struct header *header, const struct entry *entry, con
 }
 
 /* A file or directory that is already there keeps its owner and mode. */
-static void keep_access(struct header *header, struct entry *entry)
+static void keep_access(struct tar_header *header, struct entry *entry)
 {
 	struct stat found;
 	bool is_file = header->type == '0' || header->type == '\0';
 	if (lstat(entry->name, &found) < 0 || !(is_file ? S_ISREG(found.st_mode) : header->type == '5' && S_ISDIR(found.st_mode)))
 		return;
 	snprintf(header->mode, sizeof header->mode, "%o", found.st_mode & 07777);
-	memset(header->user, 0, sizeof header->user);
-	memset(header->group, 0, sizeof header->group);
+	memset(header->uid, 0, sizeof header->uid);
+	memset(header->gid, 0, sizeof header->gid);
 	entry->user = found.st_uid;
 	entry->group = found.st_gid;
 }
 
-static bool is_end(const struct header *header)
+static bool is_end(const struct tar_header *header)
 {
-	for (size_t i = 0; i < BLOCK_BYTES; i++)
+	for (size_t i = 0; i < TAR_BLOCK; i++)
 		if (((const char *)header)[i] != 0)
 			return false;
 	return true;
@@ -393,7 +340,7 @@ static bool is_end(const struct header *header)
 int unpack(const char *directory, const char *user, const char *group, const char *mode)
 {
 	struct entry entry = {0};
-	struct header header;
+	struct tar_header header;
 	char path[PATH_MAX];
 	snprintf(path, sizeof path, "%s", directory);
 	if (!make_directories(path) || chdir(path) < 0)
@@ -405,7 +352,7 @@ int unpack(const char *directory, const char *user, const char *group, const cha
 			return length < 0 ? errno : EBADMSG;
 		if (is_end(&header))
 			break;
-		if ((unsigned)read_number(header.sum, sizeof header.sum) != sum_of(&header))
+		if ((unsigned)read_number(header.sum, sizeof header.sum) != tar_checksum(&header))
 			return EBADMSG;
 		if (strchr("xgLK", header.type) != NULL && header.type != '\0') {
 			if (!read_records(header.type, read_number(header.size, sizeof header.size), &entry))

@@ -3,6 +3,7 @@
 
 #include "../../../native/muster-session/files.c"
 #include "../../../native/muster-session/tar.c"
+#include "../../../native/shared/tar-header.c"
 
 static int host_root = -1, working_directory;
 
@@ -37,10 +38,10 @@ static void empty_directory(int fd)
 static void feed_with_checksums(const uint8_t *data, size_t size)
 {
 	char *archive = memcpy(malloc(size + 1), data, size);
-	for (size_t at = 0; at + BLOCK_BYTES <= size; at += BLOCK_BYTES) {
-		struct header *header = (struct header *)(archive + at);
+	for (size_t at = 0; at + TAR_BLOCK <= size; at += TAR_BLOCK) {
+		struct tar_header *header = (struct tar_header *)(archive + at);
 		if (memcmp(header->magic, "ustar", 5) == 0)
-			snprintf(header->sum, sizeof header->sum, "%06o", sum_of(header));
+			snprintf(header->sum, sizeof header->sum, "%06o", tar_checksum(header));
 	}
 	fill_fd(STDIN_FILENO, archive, size);
 	free(archive);
