@@ -1,6 +1,6 @@
 /*
- * Prints "PATH:0:0 FINGERPRINT" for each regular file, and "PATH:OFFSET:LENGTH FINGERPRINT" for the ranges of a large one. On one
- * host, the same fingerprint means the same content. Paths are percent-encoded.
+ * Computes a fingerprint of each regular file, with the key "PATH:0:0", and of the ranges of a large one, with "PATH:OFFSET:LENGTH".
+ * On one host, the same fingerprint means the same content. Paths are percent-encoded.
  */
 #include "pieces.h"
 
@@ -13,18 +13,21 @@
 #define RANGE_BYTES_MIN (256 << 10)
 #define RANGES_MAX 65536
 
-static void print_line(const char *path, struct range shown, struct range hashed)
+static FingerprintVisitor *visit;
+
+static void add_line(const char *path, struct range shown, struct range hashed)
 {
+	static Buffer key;
+	char text[48];
 	uint64_t fingerprint[FINGERPRINT_BYTES / 8];
 	hash_extents(hashed);
 	finish_hash((unsigned char *)fingerprint);
-	for (const unsigned char *letter = (const unsigned char *)path + strlen("./"); *letter != '\0'; letter++) {
-		if (isalnum(*letter) || strchr("/._-", *letter) != NULL)
-			putchar(*letter);
-		else
-			printf("%%%02X", *letter);
-	}
-	printf(":%" PRId64 ":%" PRId64 " %016" PRIx64 "%016" PRIx64 "\n", shown.offset, shown.length, fingerprint[0], fingerprint[1]);
+	key.count = 0;
+	for (const unsigned char *letter = (const unsigned char *)path + strlen("./"); *letter != '\0'; letter++)
+		append(&key, text, sprintf(text, isalnum(*letter) || strchr("/._-", *letter) != NULL ? "%c" : "%%%02X", *letter));
+	append(&key, text, sprintf(text, ":%" PRId64 ":%" PRId64, shown.offset, shown.length) + 1);
+	sprintf(text, "%016" PRIx64 "%016" PRIx64, fingerprint[0], fingerprint[1]);
+	visit((const char *)key.items, text);
 }
 
 static void list_entry(int directory, const char *path, const struct statx *found)
@@ -35,7 +38,7 @@ static void list_entry(int directory, const char *path, const struct statx *foun
 		return;
 	load_extents(directory, path, found);
 	HASH_NUMBERS(found->stx_ctime.tv_sec, found->stx_ctime.tv_nsec);
-	print_line(path, (struct range){ 0, 0 }, whole);
+	add_line(path, (struct range){ 0, 0 }, whole);
 	/* A file with several names cannot be updated in place, because they may no longer belong together. */
 	if (whole.length < LARGE_BYTES || found->stx_nlink > 1)
 		return;
@@ -43,10 +46,11 @@ static void list_entry(int directory, const char *path, const struct statx *foun
 		range.length *= 2;
 	for (; range.offset < whole.length; range.offset += range.length)
 		if (has_extents(range))
-			print_line(path, range, clip(range, whole));
+			add_line(path, range, clip(range, whole));
 }
 
-void list_fingerprints(void)
+void list_fingerprints(FingerprintVisitor *visitor)
 {
+	visit = visitor;
 	walk(list_entry);
 }

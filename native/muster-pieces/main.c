@@ -8,6 +8,8 @@
  *       Writes WORK/state. Prints lines of JSON: the progress, and then the result or the reason for a refusal.
  *   muster-pieces list ROOTFS
  *       Prints a fingerprint of each file on btrfs: see list.c.
+ *   muster-pieces compare|record ROOTFS LIST STATE
+ *       For a replica, with the LIST of its source: prints what needs a comparison, or records that all is equal. See pairs.c.
  *
  * It runs as the host's root, which btrfs requires, on a tree that is stored with its container's IDs and does not change.
  */
@@ -93,6 +95,21 @@ static int serve(char **arguments)
 	return 0;
 }
 
+static void print_fingerprint(const char *key, const char *fingerprint)
+{
+	printf("%s %s\n", key, fingerprint);
+}
+
+static void pair_up(char **arguments, bool is_recording)
+{
+	load_source_list(arguments[1]);
+	load_state(arguments[2]);
+	open_root(arguments[0]);
+	list_fingerprints(is_recording ? add_pair : print_verdict);
+	if (is_recording)
+		save_state(arguments[2]);
+}
+
 int main(int argc, char **argv)
 {
 	int code = 0;
@@ -100,7 +117,9 @@ int main(int argc, char **argv)
 		code = serve(argv + 2);
 	} else if (argc == 3 && strcmp(argv[1], "list") == 0) {
 		open_root(argv[2]);
-		list_fingerprints();
+		list_fingerprints(print_fingerprint);
+	} else if (argc == 5 && (strcmp(argv[1], "compare") == 0 || strcmp(argv[1], "record") == 0)) {
+		pair_up(argv + 2, strcmp(argv[1], "record") == 0);
 	} else {
 		fputs("muster-pieces: use it as native/muster-pieces/main.c says\n", stderr);
 		return 2;

@@ -158,6 +158,11 @@ bool matches_source(struct piece *piece);
 int serve_to(const char *mount_point, char **command);
 
 /* list.c */
-void list_fingerprints(void);
+typedef void FingerprintVisitor(const char *key, const char *fingerprint);
+void list_fingerprints(FingerprintVisitor *visitor);
+
+/* pairs.c */
+void load_source_list(const char *path);
+FingerprintVisitor print_verdict, add_pair;
 
 #endif

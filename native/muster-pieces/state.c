@@ -1,4 +1,4 @@
-/* The pieces of the last backup. The file is a cache: if it is missing or damaged, everything is read. */
+/* The pieces of the last backup, or the pairs of a replica. The file is a cache: if it is missing or damaged, everything is read. */
 #include "pieces.h"
 
 #include <time.h>
@@ -6,7 +6,7 @@
 
 /* Raise it whenever the same fingerprint would stand for other bytes. */
 #define FORMAT 1
-/* Each piece is compared with the source once in so many backups. */
+/* Each piece is compared with the source once in so many runs. */
 #define SAMPLE_RUNS 50
 
 /* The records follow, sorted by their fingerprints. */

@@ -6,19 +6,13 @@ export interface PossiblyChangedFile {
   readonly equal: readonly (readonly [start: number, end: number])[];
 }
 
-/**
- * Reads the target's lines of `muster-pieces list`, sorted. A line begins with a tab if neither side has changed since they were
- * made equal. Those that `isSampled` picks are compared all the same, so that a change that a pool has missed does not last.
- */
+/** Reads the lines of `muster-pieces compare`. One that begins with a tab needs no comparison. */
 export async function* listPossiblyChangedFiles(
   lines: AsyncIterable<string>,
-  isSampled: () => boolean,
 ): AsyncGenerator<PossiblyChangedFile> {
   for await (const { path, parts } of groupByPath(lines)) {
-    const ranges = parts.filter(({ start, end }) => end > start);
-    const equal = ranges.filter(({ isEqual }) => isEqual && !isSampled());
-    const isSkipped = ranges.length === 0 ? !isSampled() : equal.length === ranges.length;
-    if (isSkipped && parts.every(({ isEqual }) => isEqual)) continue;
+    if (parts.every(({ isEqual }) => isEqual)) continue;
+    const equal = parts.filter(({ start, end, isEqual }) => isEqual && end > start);
     yield { path, equal: equal.toSorted((a, b) => a.start - b.start).map(({ start, end }) => [start, end]) };
   }
 }
@@ -31,7 +25,7 @@ interface File {
 async function* groupByPath(lines: AsyncIterable<string>): AsyncGenerator<File> {
   let file: File | undefined;
   for await (const line of lines) {
-    const [path = '', offset, length] = line.trimStart().split(/[ :]/, 3);
+    const [path = '', offset, length] = line.trimStart().split(':', 3);
     if (file?.path !== path) {
       if (file !== undefined) yield file;
       file = { path, parts: [] };

@@ -1,6 +1,5 @@
 // Refreshes a copy in another cluster without reading what is unchanged. After each refresh, the copy records pairs of fingerprints:
 // the source's and its own, for the same content. Whatever still has its pair is equal, whatever has happened in between.
-import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 
 import type { Command } from '../../exec/command.ts';
@@ -26,17 +25,16 @@ interface Refresh {
 
 /** Beside `rootfs/`. */
 export const fingerprintPairsFile = 'equal-files';
-/** Each refresh compares one in so many of the unchanged files and ranges. */
-const sampleOneIn = 50;
 
-// The source is not trusted. Its lines only ever decide whether a file of the copy is compared.
+const pairArguments = `"$1/rootfs" "$1/${fingerprintPairsFile}.source" "$1/${fingerprintPairsFile}"`;
+
 const compareScript = `#!/bin/bash
-set -e -o pipefail
+set -e
 cd -- "$1"
 rm -f ${fingerprintPairsFile}.*
-head -c 4G | cut -b -11000 | awk 'NF == 2 && length($2) == 32' | sort -u -k 1,1 -T . -S 64M >${fingerprintPairsFile}.source
+head -c 4G >${fingerprintPairsFile}.source
 [ -f ${fingerprintPairsFile} ] || exit 0
-"$2" list rootfs | sort -T . -S 64M | join -a 2 ${fingerprintPairsFile}.source - | comm -2 - ${fingerprintPairsFile} >${fingerprintPairsFile}.plan
+"$2" compare ${pairArguments} >${fingerprintPairsFile}.plan
 `;
 
 // Where most files are in doubt, as after a move, checksums are cheaper than rewriting each of them.
@@ -44,9 +42,8 @@ const countScript = `
 [ ! -f "$1" ] || awk '/^\\t/ { equal++ } END { if (4 * equal > NR) print "usable" }' "$1"`;
 
 const recordScript = `#!/bin/bash
-set -o pipefail
 cd -- "$1" || exit
-{ [ "$3" = true ] && sync -f . && "$2" list rootfs | sort -T . -S 64M | join ${fingerprintPairsFile}.source - >${fingerprintPairsFile}; } ||
+{ [ "$3" = true ] && sync -f . && "$2" record ${pairArguments}; } ||
   rm -f ${fingerprintPairsFile}
 rm -f ${fingerprintPairsFile}.*
 `;
@@ -99,7 +96,7 @@ export async function prepareChangedFilesForRsync(
   const doing = `comparing ${draft.directory}`;
   async function* listSmall(until: AbortSignal): AsyncGenerator<Buffer> {
     const lines = readCommandLines(sessions, { program: 'cat', args: [planOf(draft)], doing }, until);
-    for await (const file of listPossiblyChangedFiles(lines, () => randomInt(sampleOneIn) === 0)) {
+    for await (const file of listPossiblyChangedFiles(lines)) {
       if (file.equal.length > 0 && file.path.length <= maxEncodedPath)
         await updateFile(sessions, refresh, file, until);
       else yield Buffer.from(`./${decodePath(file.path)}\0`, 'latin1');
